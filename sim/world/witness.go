@@ -3,6 +3,7 @@ package world
 import (
 	"context"
 
+	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/internal/holders"
@@ -37,6 +38,14 @@ func (w *nodeWitness) uniqueName(search string) (string, bool) {
 		return search, false
 	}
 	return w.searchNames.uniqueName(search)
+}
+
+// Applying is [check.Witness.Applying]. It also records the limits of the state, if the run keeps its history.
+func (w *nodeWitness) Applying(s *cluster.State) {
+	if w.inc.m.w.options.Keep > 0 {
+		w.inc.m.cluster.limits.see(s)
+	}
+	w.Witness.Applying(s)
 }
 
 // Searching is [check.Witness.Searching] with the search's unique name.

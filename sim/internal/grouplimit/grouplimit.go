@@ -20,6 +20,17 @@ func Of(group string, t *cluster.Throttling) result.GroupLimit {
 	return limit
 }
 
+// InForce returns the limits of a state, with the IDs of their groups. There are none unless workload management
+// is enabled.
+func InForce(s *cluster.State) (limits []result.GroupLimit) {
+	for _, g := range s.Groups() {
+		if node, shared := g.Throttling.Limits(); node+shared > 0 && s.Mode() == cluster.Enabled {
+			limits = append(limits, Of(g.ID, g.Throttling))
+		}
+	}
+	return limits
+}
+
 func positive(value *int64) int {
 	if value == nil {
 		return 0

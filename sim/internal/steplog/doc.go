@@ -10,7 +10,7 @@
 //
 // A client's response gives a row its status and the cause of a 429. The nodes' events add what no
 // response has: the permit, the holders of a full bucket, where a 429 was counted, and the registration
-// lags. If a run has no events, as on real OpenSearch nodes, the rows omit those facts.
+// lags. Package nodestate follows the permits and counters. If a run has no events, as on real OpenSearch nodes, the rows omit those facts.
 //
 // No event is stored. A finished repetition is added to the count of those with the same result, so
 // the memory depends on the distinct results and on the searches in flight. The log starts no

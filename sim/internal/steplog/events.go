@@ -14,10 +14,13 @@ func (l *Log) Observe(e *history.Event) { l.update(func() { l.observeLocked(e) }
 // SearchMet records that a node has begun or counted a search, and which state it had published by then.
 // No event names a new group until its counters are created, which a crash can prevent.
 func (l *Log) SearchMet(node string, published *cluster.State) {
-	l.update(func() { l.lags.sawSearch(node, published) })
+	l.update(func() { l.lags.sawSearch(l.nodes.Process(node), published) })
 }
 
 func (l *Log) observeLocked(e *history.Event) {
+	if l.nodes.Observe(e).Posthumous {
+		return
+	}
 	switch e.Kind {
 	case history.RequestSent:
 		if s := l.senderLocked(e.Search); s != nil && l.requestOfLocked(e.Search) == e.Search {
@@ -29,42 +32,20 @@ func (l *Log) observeLocked(e *history.Event) {
 			s.status = e.Status
 			s.step.answered = append(s.step.answered, s)
 		}
-	case history.NodeStarted:
-		// A new node that takes over the name of a dead one counts its incarnations from 1 again.
-		l.ended[e.Node] = min(l.ended[e.Node], e.Incarnation-1)
 	case history.NodeCrashed, history.NodeStopped:
-		l.ended[e.Node] = e.Incarnation
-		l.permits.nodeEnded(e.Node)
 		l.endNodeFaultsLocked(e.Node)
-		l.lags.nodeEnded(e.Node, l.nowLocked(), len(l.steps))
-	default:
-		// The goroutines of a crashed node still report steps while they exit.
-		if e.Incarnation > l.ended[e.Node] {
-			l.observeNodeLocked(e)
-		}
-	}
-}
-
-// observeNodeLocked reads an event in which a running node has reached a named step.
-func (l *Log) observeNodeLocked(e *history.Event) {
-	switch probe.Step(e.Kind) {
-	case probe.ApplierPublished:
+		l.lags.end(e.Node, "went down", l.nowLocked(), len(l.steps))
+	case string(probe.ApplierPublished):
 		l.lags.begin(e, l.nowLocked(), len(l.steps))
-	case probe.MapWriteEnd:
+	case string(probe.MapWriteEnd):
 		l.lags.countersChanged(e, l.nowLocked().at)
-	case probe.ApplierNotified:
+	case string(probe.ApplierNotified):
 		l.lags.end(e.Node, "notified its listeners", l.nowLocked(), len(l.steps))
-	case probe.Acquired:
-		l.permits.acquired(e, l.holderLocked(e.Search))
-	case probe.SharedGrant:
-		l.permits.granted(e, l.holderLocked(e.Search))
-	case probe.SharedReturn:
-		l.permits.returned(e)
-	case probe.Released:
-		l.permits.released(e)
-	}
-	if s := l.searches[l.requestOfLocked(e.Search)]; s != nil {
-		s.observe(e, &l.permits, l.lags.open[e.Node])
+	default:
+		l.holders.observe(e)
+		if s := l.searches[l.requestOfLocked(e.Search)]; s != nil {
+			s.observe(e, &l.holders, l.lags.open[e.Node])
+		}
 	}
 }
 

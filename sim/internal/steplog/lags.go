@@ -10,6 +10,7 @@ import (
 	"github.com/wlmsim/wlmsim/internal/filetime"
 	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/internal/nodestate"
 )
 
 // lag is the time between a node's publishing a cluster state and its having notified the listeners.
@@ -28,16 +29,13 @@ type lag struct {
 
 // lags finds the registration lags that a search has met.
 type lags struct {
-	open     map[string]*lag // by node
-	latest   map[string]*lag // each node's last entry of shown
-	shown    []*lag
-	counters map[nodeGroup]bool // true while the group has counters on the node
+	open   map[string]*lag // by node
+	latest map[string]*lag // each node's last entry of shown
+	shown  []*lag
 }
 
-type nodeGroup struct{ node, group string }
-
 func newLags() lags {
-	return lags{open: map[string]*lag{}, latest: map[string]*lag{}, counters: map[nodeGroup]bool{}}
+	return lags{open: map[string]*lag{}, latest: map[string]*lag{}}
 }
 
 // begin opens a lag. steps is the number of steps that have started so far.
@@ -47,23 +45,21 @@ func (l *lags) begin(e *history.Event, now moment, steps int) {
 
 // countersChanged records that a node has created a group's counters, or deleted them if they existed.
 func (l *lags) countersChanged(e *history.Event, at time.Duration) {
-	key := nodeGroup{e.Node, e.Group}
-	l.counters[key] = !l.counters[key]
 	if current := l.open[e.Node]; current != nil && current.searched {
 		current.created[e.Group] = at
 	}
 }
 
 // sawSearch notes which groups of the published state have no counters, if this is the first search of a lag.
-func (l *lags) sawSearch(node string, published *cluster.State) {
-	current := l.open[node]
+func (l *lags) sawSearch(p *nodestate.Process, published *cluster.State) {
+	current := l.open[p.Node]
 	if current == nil || current.searched {
 		return
 	}
 	current.searched = true
 	current.created = map[string]time.Duration{}
 	for _, g := range published.Groups() {
-		if !l.counters[nodeGroup{node, g.ID}] {
+		if !p.Counters(g.ID).Exist {
 			current.newGroups = append(current.newGroups, g.ID)
 		}
 	}
@@ -84,11 +80,6 @@ func (l *lags) end(node, ending string, now moment, steps int) {
 		l.shown = append(l.shown, current)
 	}
 	l.latest[node].until, l.latest[node].ending = now, ending
-}
-
-func (l *lags) nodeEnded(node string, now moment, steps int) {
-	l.end(node, "went down", now, steps)
-	maps.DeleteFunc(l.counters, func(key nodeGroup, _ bool) bool { return key.node == node })
 }
 
 // rows returns the rows of both ends of each lag, in no particular order.

@@ -4,6 +4,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/wlmsim/wlmsim/sim/internal/nodestate"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -23,9 +24,9 @@ type Log struct {
 	bySearch map[string]*step // by the search's ID
 
 	searches map[string]*search // in flight, by their names in events
-	permits  permits
+	nodes    *nodestate.Tracker
+	holders  holders
 	lags     lags
-	ended    map[string]int // each node's latest incarnation that has crashed or stopped
 
 	injections []*Injection    // in force
 	putGroups  map[string]bool // by name; true if the latest step that wrote the group was a put_group
@@ -63,16 +64,17 @@ func (s *step) namedGroup() string {
 
 // New returns an empty log.
 func New() *Log {
-	return &Log{
+	l := &Log{
 		byAction:  map[*scenario.Action]*step{},
 		byFault:   map[*scenario.Lasting]*step{},
 		bySearch:  map[string]*step{},
 		searches:  map[string]*search{},
-		permits:   newPermits(),
+		nodes:     nodestate.New(nil),
 		lags:      newLags(),
-		ended:     map[string]int{},
 		putGroups: map[string]bool{},
 	}
+	l.holders = holders{nodes: l.nodes, nameOf: l.holderLocked, waiting: map[sharedRequest][]sighting{}}
+	return l
 }
 
 // update makes a change under the lock, unless the log is nil.

@@ -11,6 +11,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/internal/nodestate"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
@@ -35,7 +36,7 @@ type admission struct {
 	held, limit int    // of that permit's bucket
 
 	// triedBucket is the local bucket, from the attempt to acquire a permit until that has failed.
-	triedBucket          localBucket
+	triedBucket          nodestate.BucketID
 	triedLimit           int
 	holders              []string // one clause for each bucket that was full
 	throttled, monitored bool
@@ -43,44 +44,44 @@ type admission struct {
 }
 
 // observe reads an event of the search or of one of its parts. current is the node's lag, or nil.
-func (s *search) observe(e *history.Event, p *permits, current *lag) {
+func (s *search) observe(e *history.Event, h *holders, current *lag) {
 	if probe.Step(e.Kind) == probe.CoordinatorRead {
 		limited := e.Limit+e.Values.SharedLimit > 0
 		a := &admission{name: e.Search, node: e.Node, group: e.Group, lag: current, limited: limited}
 		s.admissions = append(s.admissions, a)
 	} else if i := slices.IndexFunc(s.admissions, func(a *admission) bool { return a.name == e.Search }); i >= 0 {
-		s.admissions[i].observe(e, p, current)
+		s.admissions[i].observe(e, h, current)
 	}
 }
 
-func (a *admission) observe(e *history.Event, p *permits, current *lag) {
+func (a *admission) observe(e *history.Event, h *holders, current *lag) {
 	switch probe.Step(e.Kind) {
 	case probe.AcquireBegin:
-		a.triedBucket, a.triedLimit = localBucket{e.Node, e.Bucket}, e.Limit
+		a.triedBucket, a.triedLimit = h.nodes.Process(e.Node).Bucket(e.Bucket), e.Limit
 	case probe.Acquired:
 		a.permit, a.held, a.limit = "permit", e.Held, e.Limit
 	case probe.AcquireRollback:
-		a.localBucketWasFull(p)
+		a.localBucketWasFull(h)
 	case probe.SharedAsk:
-		a.localBucketWasFull(p)
-		p.requested(e)
+		a.localBucketWasFull(h)
+		h.requested(e)
 	case probe.SharedGrant:
 		// A late grant can be for an earlier repetition that had the same name, and has stopped waiting.
 		if a.permit == "" {
 			a.held, a.limit = e.Held, e.Limit
 		}
 	case probe.SharedAnswered:
-		switch held := p.answered(e); e.Detail {
+		switch held := h.answered(e); e.Detail {
 		case wlm.SharedGranted:
 			a.permit = "shared permit"
 		case wlm.SharedFull:
-			a.holders = append(a.holders, describeHolders(held, e.Limit, "shared permit"))
+			a.holders = append(a.holders, h.describe(held, e.Limit, "shared permit"))
 		}
 	case probe.Observed:
-		a.localBucketWasFull(p)
+		a.localBucketWasFull(h)
 		a.monitored = true
 	case probe.Rejected:
-		a.localBucketWasFull(p)
+		a.localBucketWasFull(h)
 		a.throttled = true
 	case probe.Counted:
 		a.lag = cmp.Or(a.lag, current)
@@ -94,9 +95,9 @@ func (a *admission) observe(e *history.Event, p *permits, current *lag) {
 
 // localBucketWasFull notes the holders at the first event after a failed attempt. By the time of the 429
 // they may have ended, since a request for a shared permit can come in between.
-func (a *admission) localBucketWasFull(p *permits) {
+func (a *admission) localBucketWasFull(h *holders) {
 	if a.triedLimit > 0 {
-		a.holders = append(a.holders, describeHolders(p.local[a.triedBucket], a.triedLimit, "permit"))
+		a.holders = append(a.holders, h.describe(sightingsOf(h.nodes.Permits(a.triedBucket)), a.triedLimit, "permit"))
 		a.triedLimit = 0
 	}
 }

@@ -1,0 +1,58 @@
+package narration
+
+import (
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/internal/outcome"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// Admission is everything that a coordinator has decided about one search, to its end. A nested search, and each
+// repetition of a step, has its own.
+type Admission struct {
+	Group   string
+	Limited bool   // The group had a limit in the state that the search has read.
+	By      string // what the limit applies to; "" if the search has requested no permit
+	// LocalBucket and SharedBucket are the hashes of the buckets in which it has requested a permit, or 0.
+	LocalBucket, SharedBucket uint64
+	SharedLimit               int
+	OwnerReply                string // such as [wlm.SharedFull]; "" if the history has none
+	OverLimit                 bool   // It got no permit, and its group does not only monitor.
+	Admitted                  bool   // It has begun to run.
+}
+
+func newAdmission(read *history.Event) *Admission {
+	return &Admission{Group: read.Group, Limited: read.Limit+read.StepValues().SharedLimit > 0}
+}
+
+func (a *Admission) observe(e *history.Event) {
+	switch probe.Step(e.Kind) {
+	case probe.AcquireBegin:
+		a.By, a.LocalBucket = e.Detail, e.Bucket
+	case probe.SharedAsk:
+		a.By, a.SharedBucket, a.SharedLimit = e.Detail, e.Bucket, e.Limit
+	case probe.SharedAnswered:
+		a.OwnerReply = e.Detail
+	case probe.Rejected:
+		a.OverLimit = true
+	case probe.FannedOut, probe.Merged, probe.Released:
+		a.Admitted = true
+	}
+}
+
+// Throttled reports whether the coordinator has decided on a 429. By a known bug, a search that is over its limit can
+// be admitted instead.
+func (a *Admission) Throttled() bool { return a.OverLimit && !a.Admitted }
+
+// Cause returns why a throttled search got no permit.
+func (a *Admission) Cause() outcome.Metric {
+	switch {
+	case a.SharedBucket == 0:
+		return outcome.Metrics.NodeLimit
+	case a.OwnerReply == "":
+		return outcome.Metrics.OtherCause
+	case a.OwnerReply == wlm.SharedFull:
+		return outcome.Metrics.SharedLimit
+	}
+	return outcome.Metrics.OwnerUnavailable
+}

@@ -1,0 +1,136 @@
+package narration
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/internal/nodestate"
+)
+
+// Narrator has read all events, so it knows of each one what came before it and what followed. Its methods take
+// the index of an event.
+type Narrator struct {
+	events []history.Event
+	facts  []facts // one for each event
+}
+
+type facts struct {
+	admission   *Admission
+	permit      *nodestate.Permit
+	lag         *Lag
+	posthumous  bool
+	hasCounters bool // The event's group has counters on its node afterwards.
+}
+
+// Lag is a registration lag. It begins when a node publishes a cluster state, and ends when the throttle's listener
+// has made its last change to the counters. If there is no such change, it ends when all listeners have run.
+type Lag struct {
+	NewGroups []string // The listener has created the counters of these groups.
+	End       int      // the index of the event that ends it, or the number of events if none does
+
+	changedCounters bool
+}
+
+// New reads the events, which must be all since the start of the nodes. The caller must not change them afterwards.
+func New(events []history.Event) *Narrator {
+	n := &Narrator{events: events, facts: make([]facts, len(events))}
+	nodes := nodestate.New(nil)
+	admissions := map[string]*Admission{} // the latest of each search's name
+	lags := map[*nodestate.Process]*Lag{} // until the listeners have run
+	for i := range events {
+		e, f := &events[i], &n.facts[i]
+		effect := nodes.Observe(e)
+		f.posthumous, f.permit = effect.Posthumous, effect.Permit
+		if f.posthumous {
+			continue
+		}
+		process := nodes.Process(e.Node)
+		f.hasCounters = process.Counters(e.Group).Exist
+		if e.Search == "" {
+			n.followLag(i, process, lags)
+		} else {
+			f.admission = followAdmission(e, admissions)
+		}
+	}
+	return n
+}
+
+// followAdmission returns the admission that an event of a search belongs to, or nil.
+func followAdmission(e *history.Event, admissions map[string]*Admission) *Admission {
+	switch e.Kind {
+	case history.RequestSent:
+		delete(admissions, e.Search)
+	case string(probe.CoordinatorRead):
+		admissions[e.Search] = newAdmission(e)
+		if parent := admissions[ParentOf(e.Search)]; parent != nil {
+			parent.Admitted = true
+		}
+	}
+	a := admissions[e.Search]
+	if a != nil {
+		a.observe(e)
+	}
+	return a
+}
+
+// ParentOf returns the name of the search that has started a search, or "". The name "a/1" stands for a nested
+// search of a, and "a@eu" for the part of a that runs on a remote cluster.
+func ParentOf(search string) string { return search[:max(0, strings.LastIndexAny(search, "/@"))] }
+
+func (n *Narrator) followLag(i int, process *nodestate.Process, open map[*nodestate.Process]*Lag) {
+	e, lag := &n.events[i], open[process]
+	switch {
+	case e.Kind == string(probe.ApplierPublished):
+		n.facts[i].lag = &Lag{End: len(n.events)}
+		open[process] = n.facts[i].lag
+	case lag == nil:
+	case e.Kind == string(probe.MapWriteEnd):
+		lag.End, lag.changedCounters = i, true
+		if n.facts[i].hasCounters {
+			lag.NewGroups = append(lag.NewGroups, e.Group)
+		}
+	case e.Kind == string(probe.ApplierNotified) || e.Kind == history.NodeCrashed || e.Kind == history.NodeStopped:
+		if !lag.changedCounters {
+			lag.End = i
+		}
+		delete(open, process)
+	}
+}
+
+// Posthumous reports whether a node has reached a step after its crash; see [nodestate.Effect]. No view shows such a step.
+func (n *Narrator) Posthumous(i int) bool { return n.facts[i].posthumous }
+
+// Admission returns the admission of the event's search, or nil if its coordinator has not begun one.
+func (n *Narrator) Admission(i int) *Admission { return n.facts[i].admission }
+
+// Permit returns the permit that an event acquires, grants, releases or frees, or nil.
+func (n *Narrator) Permit(i int) *nodestate.Permit { return n.facts[i].permit }
+
+// Lag returns the registration lag that begins with an event, or nil.
+func (n *Narrator) Lag(i int) *Lag { return n.facts[i].lag }
+
+// LosesThrottling reports whether an event belongs to a search that was over its limit, but was admitted.
+func (n *Narrator) LosesThrottling(i int) bool {
+	a := n.facts[i].admission
+	return a != nil && a.OverLimit && a.Admitted
+}
+
+// Words returns what happened in an event, after the name of who did it. It is "" for a detail that a reader can skip.
+func (n *Narrator) Words(i int) string {
+	e, f := &n.events[i], &n.facts[i]
+	switch step := probe.Step(e.Kind); {
+	case step == probe.MapWriteEnd && f.hasCounters:
+		return fmt.Sprintf("creates the counters of group %q", e.Group)
+	case step == probe.MapWriteEnd:
+		return fmt.Sprintf("deletes the counters of group %q", e.Group)
+	case step == probe.Rejected && n.LosesThrottling(i):
+		return "is over the limit, but is admitted"
+	case step == probe.Counted && e.Detail == "" && n.LosesThrottling(i):
+		return "loses its 429, because the node fails to count that 429"
+	case step == probe.Counted && e.Detail != e.Group && !f.hasCounters:
+		return fmt.Sprintf("%s, because group %q has no counters", e.Words(), e.Group)
+	}
+	return e.Words()
+}

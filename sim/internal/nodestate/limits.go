@@ -1,0 +1,82 @@
+package nodestate
+
+import (
+	"sort"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// RecordedLimits returns the limits that a group has in a version of the cluster state, if they were recorded.
+// The events alone do not show them, because a search to which no limit applies requests no permit.
+type RecordedLimits func(group string, version uint64) (limit result.GroupLimit, known bool)
+
+// LimitsOfRun returns the limits that a run has recorded. It returns nil for the results of early releases.
+func LimitsOfRun(r *result.Result) RecordedLimits {
+	if r.Timeline == nil || r.Timeline.Limits == nil {
+		return nil
+	}
+	byGroup := map[string][]result.LimitChange{}
+	for _, c := range r.Timeline.Limits {
+		byGroup[c.Group] = append(byGroup[c.Group], c)
+	}
+	return func(group string, version uint64) (result.GroupLimit, bool) {
+		changes := byGroup[group]
+		applied := sort.Search(len(changes), func(i int) bool { return changes[i].Version > version })
+		if applied == 0 {
+			return result.GroupLimit{Group: group}, true
+		}
+		return changes[applied-1].GroupLimit, true
+	}
+}
+
+// limits knows the limits of the groups in each version of the cluster state.
+type limits struct {
+	recorded RecordedLimits
+	// lastRead has the limits that searches have read for each group, in the newest version that any has read.
+	lastRead map[string]result.LimitChange
+}
+
+func newLimits(recorded RecordedLimits) limits {
+	return limits{recorded: recorded, lastRead: map[string]result.LimitChange{}}
+}
+
+// sawRequest learns a limit from a search's request for a local or a shared permit.
+func (l *limits) sawRequest(e *history.Event) {
+	read := l.lastRead[e.Group]
+	if e.Version < read.Version {
+		return
+	}
+	if e.Version > read.Version {
+		read = result.LimitChange{Version: e.Version}
+	}
+	read.Group, read.By = e.Group, cluster.Attribute(e.Detail)
+	if probe.Step(e.Kind) == probe.SharedAsk {
+		read.SharedLimit = e.Limit
+	} else {
+		read.NodeLimit = e.Limit
+	}
+	l.lastRead[e.Group] = read
+}
+
+// publishesNoLimit reports whether a publication says that no limit is in force. Those of the first release say nothing.
+func publishesNoLimit(e *history.Event) bool {
+	v := e.StepValues()
+	return e.Detail != "" && (!v.Enabled || !v.Limited)
+}
+
+// Limit returns the limits that are in force for a group in the state that a process has published.
+func (t *Tracker) Limit(p *Process, group string) (limit result.GroupLimit, known bool) {
+	if !p.Published || p.unlimited || group == cluster.DefaultGroupID {
+		return result.GroupLimit{Group: group}, true
+	}
+	if t.limits.recorded != nil {
+		return t.limits.recorded(group, p.Version)
+	}
+	if read, found := t.limits.lastRead[group]; found && read.Version == p.Version {
+		return read.GroupLimit, true
+	}
+	return result.GroupLimit{Group: group}, false
+}

@@ -1,0 +1,162 @@
+package nodestate
+
+import (
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/sim/history"
+)
+
+// Tracker follows all nodes through their events. It must see every event in order, from the start of the nodes.
+type Tracker struct {
+	now       Moment
+	processes map[processID]*Process
+	// latest has, for each node, the process that has reached a named step last. Two processes can have one
+	// name for a while, when a node joins under a name that is taken.
+	latest  map[string]*Process
+	limits  limits
+	permits permits
+}
+
+// Moment counts the events that a [Tracker] has observed. A view compares moments to mark what a row has changed.
+type Moment int
+
+type processID struct {
+	node        string
+	incarnation int
+}
+
+// Process is a node from one start until it crashes or stops. Callers must not change it.
+type Process struct {
+	Node      string
+	Down      bool   // The process has ended, or has yet to start.
+	Published bool   // The process is running, and has published a cluster state.
+	Version   uint64 // of that state
+	Changed   Moment // when one of the fields above last changed
+
+	unlimited bool                 // No limit is in force in the published state.
+	counters  map[string]*Counters // by group
+}
+
+// Counters are the statistics of a group on a node.
+type Counters struct {
+	Exist     bool
+	Throttled int // total_throttled
+	// OfOtherGroups is the part of Throttled that counts the searches of other groups, by a known bug.
+	OfOtherGroups int
+	// ExistChanged and ThrottledChanged say when those fields last changed.
+	ExistChanged, ThrottledChanged Moment
+}
+
+// Effect says what an event has changed.
+type Effect struct {
+	// Posthumous is set for a named step of a process that has ended. Its goroutines report steps while they
+	// exit, but a killed process would do nothing, so the tracker ignores the event.
+	Posthumous bool
+	// Permit is the permit that was acquired, granted, released or freed, or nil.
+	Permit *Permit
+	// Buckets has the buckets whose number of permits has changed. It is valid until the next event.
+	Buckets []BucketID
+}
+
+// New returns a tracker that has seen no event. If recorded is nil, a limit is known only once a search has read it.
+func New(recorded RecordedLimits) *Tracker {
+	return &Tracker{
+		processes: map[processID]*Process{},
+		latest:    map[string]*Process{},
+		limits:    newLimits(recorded),
+		permits:   newPermits(),
+	}
+}
+
+// Now returns the moment of the last event.
+func (t *Tracker) Now() Moment { return t.now }
+
+// Process returns the current process of a node.
+func (t *Tracker) Process(node string) *Process {
+	if p := t.latest[node]; p != nil {
+		return p
+	}
+	return &Process{Node: node, Down: true}
+}
+
+// Observe reads the next event.
+func (t *Tracker) Observe(e *history.Event) Effect {
+	t.now++
+	t.permits.begin(t.now)
+	var permit *Permit
+	switch {
+	case e.Kind == history.NodeStarted:
+		t.start(e)
+	case e.Kind == history.NodeCrashed || e.Kind == history.NodeStopped:
+		p := t.start(e)
+		*p = Process{Node: p.Node, Down: true, Changed: t.now}
+		t.permits.processEnded(p)
+	case isNamedStep(e):
+		// The steps of a stored schedule have no incarnation. Their posthumous ones were left out.
+		if p := t.processes[processID{e.Node, e.Incarnation}]; p != nil && p.Down && e.Incarnation > 0 {
+			return Effect{Posthumous: true}
+		}
+		permit = t.reach(t.start(e), e)
+	}
+	return Effect{Permit: permit, Buckets: t.permits.changed}
+}
+
+func isNamedStep(e *history.Event) bool { return probe.Step(e.Kind).About() != "" }
+
+// start returns the running process of an event, and creates it if necessary. A node can reach its first
+// named step before its start is recorded.
+func (t *Tracker) start(e *history.Event) *Process {
+	id := processID{e.Node, e.Incarnation}
+	p := t.processes[id]
+	if p == nil || p.Down {
+		p = &Process{Node: e.Node, Changed: t.now, counters: map[string]*Counters{cluster.DefaultGroupID: {Exist: true}}}
+		t.processes[id] = p
+	}
+	t.latest[e.Node] = p
+	return p
+}
+
+// reach applies a named step of a running process, and returns the permit that it concerns, or nil.
+func (t *Tracker) reach(p *Process, e *history.Event) *Permit {
+	switch probe.Step(e.Kind) {
+	case probe.ApplierPublished:
+		p.Published, p.Version, p.Changed = true, e.Version, t.now
+		p.unlimited = publishesNoLimit(e)
+	case probe.MapWriteEnd:
+		// The event does not say whether it has created or deleted the counters, but the two alternate.
+		p.counters[e.Group] = &Counters{Exist: !p.Counters(e.Group).Exist, ExistChanged: t.now, ThrottledChanged: t.now}
+	case probe.Counted:
+		t.count(p.counters[e.Detail], e)
+	case probe.AcquireBegin, probe.SharedAsk:
+		t.limits.sawRequest(e)
+	case probe.Acquired:
+		return t.permits.add(p.Bucket(e.Bucket), e.Group, &Permit{Search: e.Search, Coordinator: e.Node, CountedBy: p})
+	case probe.SharedGrant:
+		return t.permits.add(SharedBucket(e.Bucket), e.Group, &Permit{Search: e.Search, Coordinator: e.Detail, CountedBy: p})
+	case probe.Released:
+		return t.permits.released(p, e)
+	case probe.SharedReturn:
+		return t.permits.returned(p, e)
+	}
+	return nil
+}
+
+// count adds a throttled search to the counters that its event names. They are nil if it was not counted.
+func (t *Tracker) count(c *Counters, e *history.Event) {
+	if c == nil || !c.Exist {
+		return
+	}
+	c.Throttled++
+	c.ThrottledChanged = t.now
+	if e.Detail != e.Group {
+		c.OfOtherGroups++
+	}
+}
+
+// Counters returns the counters of a group. A process that is down has none.
+func (p *Process) Counters(group string) Counters {
+	if c := p.counters[group]; c != nil {
+		return *c
+	}
+	return Counters{}
+}

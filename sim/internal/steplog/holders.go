@@ -1,0 +1,118 @@
+package steplog
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/internal/nodestate"
+)
+
+// maxNames is how many holders, nodes or groups a row names before it says "and N more".
+const maxNames = 3
+
+// holders says which searches had filled the bucket in which another search got no permit.
+type holders struct {
+	nodes  *nodestate.Tracker
+	nameOf func(search string) string // nameOf returns what a row calls a search.
+	// waiting has the requests for a shared permit that have no response yet. Each collects the permits
+	// that its bucket has had since it was sent.
+	waiting map[sharedRequest][]sighting
+}
+
+type sharedRequest struct {
+	search string
+	hash   uint64
+}
+
+// sighting is a permit at the moment when a request met it. A holder is thus not called ended if it only
+// ends while the response travels.
+type sighting struct {
+	permit       *nodestate.Permit
+	outlived     bool // The search had ended, but the owner still counted its permit.
+	grantedLater bool // The permit was granted after the request was sent.
+}
+
+func sightingsOf(permits []*nodestate.Permit) []sighting {
+	all := make([]sighting, len(permits))
+	for i, one := range permits {
+		all[i] = sighting{permit: one, outlived: one.Outlived}
+	}
+	return all
+}
+
+// observe shows a new shared permit to the requests that wait for its bucket. The tracker must have seen the event.
+func (h *holders) observe(e *history.Event) {
+	if probe.Step(e.Kind) != probe.SharedGrant {
+		return
+	}
+	held := h.nodes.Permits(nodestate.SharedBucket(e.Bucket))
+	for request, seen := range h.waiting {
+		if request.hash == e.Bucket {
+			h.waiting[request] = append(seen, sighting{permit: held[len(held)-1], grantedLater: true})
+		}
+	}
+}
+
+// requested records that a search has sent a request for a shared permit.
+func (h *holders) requested(e *history.Event) {
+	h.waiting[sharedRequest{e.Search, e.Bucket}] = sightingsOf(h.nodes.Permits(nodestate.SharedBucket(e.Bucket)))
+}
+
+// answered ends a request for a shared permit, and returns the permits that may have filled its bucket.
+// If enough of them were held from the request to the response, it returns only those.
+func (h *holders) answered(e *history.Event) []sighting {
+	request := sharedRequest{e.Search, e.Bucket}
+	seen := h.waiting[request]
+	delete(h.waiting, request)
+	cameOrWent := func(one sighting) bool { return one.grantedLater || one.permit.Freed }
+	if certain := fullBucket(slices.DeleteFunc(slices.Clone(seen), cameOrWent), e.Limit); certain != nil {
+		return certain
+	}
+	return fullBucket(seen, e.Limit)
+}
+
+// fullBucket returns the permits of an owner that has reached the limit, or nil. A former owner can still
+// count permits, so of several it chooses the one that has granted last.
+func fullBucket(all []sighting, limit int) []sighting {
+	var tried []string
+	for _, last := range slices.Backward(all) {
+		owner := last.permit.CountedBy.Node
+		if slices.Contains(tried, owner) {
+			continue
+		}
+		tried = append(tried, owner)
+		own := slices.DeleteFunc(slices.Clone(all), func(one sighting) bool { return one.permit.CountedBy.Node != owner })
+		if len(own) >= limit {
+			return own
+		}
+	}
+	return nil
+}
+
+// describe returns a clause such as "a, b held both permits", or "" if no holder is known.
+func (h *holders) describe(held []sighting, limit int, noun string) string {
+	names := make([]string, 0, len(held))
+	for _, one := range held {
+		name := h.nameOf(one.permit.Search)
+		if one.outlived {
+			name += " (ended)"
+		}
+		names = append(names, name)
+	}
+	slices.Sort(names)
+	who := safetext.List(slices.Compact(names), maxNames)
+	switch {
+	case len(held) == 0:
+		return ""
+	case len(held) != limit:
+		return fmt.Sprintf("%s held %ss (limit %d)", who, noun, limit)
+	case limit == 1:
+		return fmt.Sprintf("%s held the %s", who, noun)
+	case limit == 2:
+		return fmt.Sprintf("%s held both %ss", who, noun)
+	}
+	return fmt.Sprintf("%s held all %d %ss", who, limit, noun)
+}
