@@ -5,6 +5,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/result"
 )
 
 // executionResult is what one execution found. It holds no reference to the cluster, so a
@@ -47,7 +48,7 @@ type executionResult struct {
 	ruleRefresh time.Duration
 	// groupNames maps the generated ID of each workload group to its name.
 	groupNames map[string]string
-	// trace holds the events of all steps. It is filled only if the execution was asked to
+	// trace holds the events of the setup, at step 0, and of all steps. It is filled only if the execution was asked to
 	// keep them for the report.
 	trace []event
 }
@@ -59,4 +60,6 @@ type event struct {
 	history.Event
 	// delayed is the set of the threads that have waited during a [history.TimePassed] event.
 	delayed uint64
+	// limits has the limits of the state that the event publishes, with the IDs of their groups.
+	limits []result.GroupLimit
 }
