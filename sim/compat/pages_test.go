@@ -151,6 +151,7 @@ func TestThePages(t *testing.T) {
 	require.NoError(t, err, "the pages are tested in Chromium: apt-get install chromium")
 	wlmsim := deterministicProgram(t)
 	t.Run("headlines", func(t *testing.T) { testHeadlines(t, wlmsim) })
+	t.Run("timeline", func(t *testing.T) { testTimeline(t, wlmsim) })
 	pages := t.TempDir()
 	file := filepath.Join(pages, "large.yaml")
 	require.NoError(t, os.WriteFile(file, []byte(large), 0o666))

@@ -158,7 +158,7 @@ test('an exploration tells the buckets from before and after a change of by apar
   const page = await open(t, 'by');
   await page.locator('#steps a', { hasText: 'acquires permit 1 of 1 (bucket 2)' }).click();
   await page.waitForFunction(() => document.body.dataset.drawn === location.hash);
-  assert.match((await page.locator('#node .bucket').allInnerTexts()).join('; '), /^., limit 1 per username; ., limit 1$/);
+  assert.match((await page.locator('#node .bucket').allInnerTexts()).join('; '), /^., under an earlier limit per username; ., limit 1$/);
 });
 
 test('a limit shows who is refused under it', async (t) => {
@@ -171,27 +171,8 @@ test('a limit shows who is refused under it', async (t) => {
 
 test('a chart raises or removes the limit when it changes, not at the next search', async (t) => {
   const page = await open(t, 'raised');
-  const bySecond = `historyOf(1).then(({events}) => {
-    const bin = ns => Math.max(0, Math.floor(ns / 1e9));
-    return limitsOf(bucketsOf(searchesOf(events, {}))[0], results[0].timeline.limits, events, bin, 13);
-  })`;
-  assert.deepEqual(await page.evaluate(bySecond), [2, 2, 2, 2, 2, 3, 3, 3, 3, 3, 3, null, null]);
-});
-
-test('without limits in the result, as from release 0.3.0, a chart follows those that searches read', async (t) => {
-  const page = await open(t, 'raised');
-  const bySecond = `historyOf(1).then(({events}) => {
-    const bin = ns => Math.max(0, Math.floor(ns / 1e9));
-    return limitsOf(bucketsOf(searchesOf(events, {}))[0], undefined, events, bin, 11).slice(1);
-  })`;
-  assert.deepEqual(await page.evaluate(bySecond), [2, 2, 2, 2, 3, 3, 3, 3, 3, 3]);
-});
-
-test('a 429 has no cause if the history lacks the reply of its bucket’s owner', async (t) => {
-  const page = await open(t, 'owner');
-  const causes = `historyOf(1).then(({events}) =>
-    causeCounts(searchesOf(events.filter(e => e.kind !== 'wlm.shared_answered'), {}).filter(s => s.cause)))`;
-  assert.deepEqual(await page.evaluate(causes), { other_cause: 4 });
+  const bySecond = 'timelineOf(1).then(({buckets}) => limitIn(buckets[0].limit, {bin: ns => Math.floor(ns / 1e9), bins: 13}))';
+  assert.deepEqual(await page.evaluate(bySecond), [null, 2, 2, 2, 2, 3, 3, 3, 3, 3, 3, null, null]);
 });
 
 test('429s of an unavailable owner are not blamed on the node limit', async (t) => {
@@ -219,16 +200,6 @@ test('a cause from a release without the times of 429s is dated by its period', 
   const page = await open(t, 'hang');
   const old = `fullBuckets({loads: {}, timeline: {explanations: [{from: 8, to: 30, throttled: 7, description: 'full'}]}})[1].textContent`;
   assert.match(await page.evaluate(old), /^Period.*8 to 30 s7full$/);
-});
-
-test('without a timeline, a crash ends the leave that it interrupts', async (t) => {
-  const page = await open(t, 'hang');
-  const events = [
-    { seq: 1, at: 1e9, kind: 'fault.begin', node: 'm3', detail: 'm3 leaves' },
-    { seq: 2, at: 2e9, kind: 'node.crashed', node: 'm3' },
-    { seq: 3, at: 9e9, kind: 'node.started', node: 'm3' },
-  ];
-  assert.equal(await page.evaluate(`faultsOf(${JSON.stringify(events)})[0].to`), 2);
 });
 
 test('a cause that recurs says so', async (t) => {

@@ -1,0 +1,188 @@
+package timeline
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/internal/narration"
+	"github.com/wlmsim/wlmsim/sim/internal/nodestate"
+	"github.com/wlmsim/wlmsim/sim/internal/outcome"
+)
+
+// Bucket has the values for the chart of a bucket's permits. Each user, role or group has a bucket on each node, and
+// one for a shared limit.
+type Bucket struct {
+	Title  string `json:"title"`
+	Shared bool   `json:"shared,omitempty"`
+	// Throttled counts the attempts for which this was the last bucket that they tried before their 429.
+	Throttled int     `json:"throttled"`
+	Held      []Point `json:"held"`
+	Limit     []Point `json:"limit"` // 0 stands for no limit.
+
+	place      int
+	node       string // "" for a shared bucket
+	group, who string
+	by         cluster.Attribute
+	causes     map[string]int
+}
+
+// Point is a time in nanoseconds, and the value from then on.
+type Point [2]int64
+
+func pointAt(at time.Duration, value int) Point { return Point{int64(at), int64(value)} }
+
+// charts collects the values of all buckets in which a search has requested a permit.
+type charts struct {
+	nodes *nodestate.Tracker
+	all   []*Bucket
+	byKey map[bucketKey]*Bucket
+	// byNode has each node's own buckets by group, and the shared ones under "".
+	byNode map[string]map[string]*groupCharts
+}
+
+// bucketKey identifies a bucket across the restarts of its node, which is "" for a shared one.
+type bucketKey struct {
+	node string
+	hash uint64
+}
+
+// groupCharts has buckets whose limits change together.
+type groupCharts struct {
+	buckets []*Bucket
+	version uint64          // They have the limits of this version of the cluster state.
+	askers  map[string]bool // the nodes whose searches have requested their permits
+}
+
+func newCharts(nodes *nodestate.Tracker) *charts {
+	return &charts{nodes: nodes, all: []*Bucket{}, byKey: map[bucketKey]*Bucket{}, byNode: map[string]map[string]*groupCharts{}}
+}
+
+// observe reads an event that the tracker has just observed. Its client and its admission may be nil.
+func (cs *charts) observe(e *history.Event, effect nodestate.Effect, c *Client, a *narration.Admission) {
+	for _, id := range effect.Buckets {
+		key := bucketKey{hash: id.Hash}
+		if id.Process != nil {
+			key.node = id.Process.Node
+		}
+		if b := cs.byKey[key]; b != nil {
+			b.Held = append(b.Held, pointAt(e.At, len(cs.nodes.Permits(id))))
+		}
+	}
+
+	switch step := probe.Step(e.Kind); {
+	case step == probe.ApplierPublished:
+		cs.followLimits(e, e.Node)
+		cs.followLimits(e, "")
+	case c == nil || a == nil:
+	case step == probe.AcquireBegin:
+		cs.request(e, e.Node, c)
+	case step == probe.SharedAsk:
+		cs.request(e, "", c)
+	case step == probe.Rejected && a.Throttled() && len(c.Buckets) > 0:
+		b := cs.all[c.Buckets[len(c.Buckets)-1]]
+		b.Throttled++
+		b.causes[a.Cause().Name]++
+	}
+}
+
+// request records that a search has requested a permit of a node's own bucket, or of a shared one if node is "".
+func (cs *charts) request(e *history.Event, node string, c *Client) {
+	if cs.byNode[node] == nil {
+		cs.byNode[node] = map[string]*groupCharts{}
+	}
+	group := cs.byNode[node][e.Group]
+	if group == nil {
+		group = &groupCharts{askers: map[string]bool{}}
+		cs.byNode[node][e.Group] = group
+	}
+	group.askers[e.Node] = true
+
+	key := bucketKey{node, e.Bucket}
+	b := cs.byKey[key]
+	if b == nil {
+		b = &Bucket{
+			Shared: node == "", Held: []Point{}, place: len(cs.all), node: node, group: e.Group, who: e.Group,
+			by: cluster.Attribute(e.Detail), causes: map[string]int{},
+		}
+		if b.by != cluster.ByGroup {
+			b.who = cmp.Or(c.principal.under(e.Detail).charged, "unknown")
+		}
+		cs.all, cs.byKey[key], group.buckets = append(cs.all, b), b, append(group.buckets, b)
+	}
+	c.Buckets = append(c.Buckets, b.place)
+
+	// If the result has no record of the limits, these requests are the only evidence of a change.
+	if b.Limit == nil || e.Version >= group.version {
+		group.version = max(group.version, e.Version)
+		b.setLimit(e.At, e.Limit)
+	}
+}
+
+// followLimits applies a publication to the buckets of a node, or to the shared ones if node is "". A shared limit
+// changes when the first node that uses it publishes the change. A node that restarts repeats old states, which
+// change nothing.
+func (cs *charts) followLimits(published *history.Event, node string) {
+	for name, group := range cs.byNode[node] {
+		if !group.askers[published.Node] || published.Version <= group.version {
+			continue
+		}
+		limit, known := cs.nodes.Limit(cs.nodes.Process(published.Node), name)
+		if !known {
+			continue
+		}
+		group.version = published.Version
+		for _, b := range group.buckets {
+			switch {
+			case b.by != limit.By:
+				b.setLimit(published.At, 0)
+			case b.Shared:
+				b.setLimit(published.At, limit.SharedLimit)
+			default:
+				b.setLimit(published.At, limit.NodeLimit)
+			}
+		}
+	}
+}
+
+func (b *Bucket) setLimit(at time.Duration, limit int) {
+	if len(b.Limit) == 0 || b.Limit[len(b.Limit)-1][1] != int64(limit) {
+		b.Limit = append(b.Limit, pointAt(at, limit))
+	}
+}
+
+// finish gives the buckets their titles, and returns them. A title names the group of a user or role who has
+// buckets in several.
+func (cs *charts) finish() []*Bucket {
+	firstGroups, inSeveral := map[string]string{}, map[string]bool{}
+	for _, b := range cs.all {
+		firstGroups[b.who] = cmp.Or(firstGroups[b.who], b.group)
+		inSeveral[b.who] = inSeveral[b.who] || firstGroups[b.who] != b.group
+	}
+	for _, b := range cs.all {
+		who := b.who
+		if inSeveral[who] && b.by != cluster.ByGroup {
+			who += " in " + b.group
+		}
+		b.Title = fmt.Sprintf("%s on %s: %s throttled", who, cmp.Or(b.node, "all nodes (shared limit)"), safetext.Count(b.Throttled, "attempt"))
+		if b.Shared && b.Throttled > 0 {
+			b.Title += " (" + describeCauses(b.causes) + ")"
+		}
+	}
+	return cs.all
+}
+
+func describeCauses(counts map[string]int) string {
+	var parts []string
+	for _, cause := range outcome.Causes() {
+		if n := counts[cause.Name]; n > 0 {
+			parts = append(parts, safetext.Thousands(n)+" "+cause.Label)
+		}
+	}
+	return strings.Join(parts, ", ")
+}

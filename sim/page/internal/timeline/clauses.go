@@ -1,0 +1,219 @@
+package timeline
+
+import (
+	"fmt"
+	"strconv"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/internal/rarepath"
+	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/internal/narration"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// clause is what a row of a run says about one event. Most events have no words.
+type clause struct {
+	words    string
+	interest interest
+	wrong    bool // It describes a bug.
+	decides  bool // It describes a part of a search's admission.
+}
+
+func (b *run) clause(i int) clause {
+	e := &b.events[i]
+	switch e.Kind {
+	case history.Message, history.MessageLost, string(probe.DataNodeAnswer), string(probe.Merged), string(probe.AcquireBegin),
+		string(probe.AcquireLook), string(probe.ApplierReceived), string(probe.ApplierNotified):
+		return clause{}
+	case history.RequestSent:
+		return clause{words: b.narrator.Words(i), interest: begunSearch}
+	case history.WriteBegin:
+		return clause{words: b.narrator.Words(i), interest: begunWrite}
+	case history.FaultBegin:
+		return clause{words: b.narrator.Words(i), interest: begunFault}
+	case history.NodeCrashed:
+		return clause{words: b.narrator.Words(i), interest: crashed}
+	case history.ReplicaEvent:
+		if e.Detail == rarepath.Elected {
+			return clause{words: "is elected leader"}
+		}
+	case string(probe.ApplierPublished):
+		return clause{words: b.publication(i)}
+	case string(probe.MapWriteBegin):
+		if !b.lasts(i, b.next(i, probe.MapWriteEnd)) {
+			return clause{}
+		}
+		return clause{words: fmt.Sprintf("begins to change its map of counters, for group %q", e.Group)}
+	case string(probe.SharedReturn):
+		return clause{words: b.releases.describeReturn(i)}
+	}
+	if a, c := b.narrator.Admission(i), b.clients.of[i]; a != nil && c != nil {
+		return b.searchClause(i, a, c)
+	}
+	return clause{words: b.narrator.Words(i)}
+}
+
+// next returns the index of the event in which the node of event i next reaches a step, or goes down.
+func (b *run) next(i int, step probe.Step) int {
+	node := b.events[i].Node
+	for ; i < len(b.events); i++ {
+		if e := &b.events[i]; e.Node == node && (e.Kind == string(step) || e.Kind == history.NodeCrashed) {
+			break
+		}
+	}
+	return i
+}
+
+// publication says when a state was committed, and whether it opens a registration lag that a search could meet.
+func (b *run) publication(i int) string {
+	words := b.narrator.Words(i)
+	if words == "" {
+		return ""
+	}
+	words += b.commits.describeDelay(&b.events[i])
+	if lag := b.narrator.Lag(i); lag.NewGroups != nil && b.lasts(i, lag.End) {
+		words += "; searches can now see " + describeNewGroups(lag.NewGroups)
+	}
+	return words
+}
+
+// versionSpan is the first and the last of some versions. The zero value has none.
+type versionSpan struct{ first, last uint64 }
+
+func (s *versionSpan) add(version uint64) {
+	if s.first == 0 {
+		s.first = version
+	}
+	s.last = version
+}
+
+func (s versionSpan) String() string {
+	if s.first == s.last {
+		return fmt.Sprintf(" (it published v%d just before)", s.first)
+	}
+	return fmt.Sprintf(" (it published v%d to v%d just before)", s.first, s.last)
+}
+
+// searchClause describes an event of a search that its coordinator has begun.
+func (b *run) searchClause(i int, a *narration.Admission, c *Client) clause {
+	e := &b.events[i]
+	switch probe.Step(e.Kind) {
+	case probe.CoordinatorRead:
+		if a.Limited && a.Admitted && a.By == "" && !c.nested {
+			return clause{words: fmt.Sprintf("runs without a permit: the limit of group %q is not applied", a.Group), decides: true}
+		}
+		return clause{}
+	case probe.SharedAsk:
+		return c.describeSharedRequest(a)
+	case probe.SharedAnswered:
+		if a.OverLimit {
+			return clause{} // The rejection names the owner's reply.
+		}
+		return c.withBucket(a, clause{words: b.narrator.Words(i)})
+	case probe.Acquired:
+		return c.withBucket(a, clause{words: b.narrator.Words(i)})
+	case probe.Observed:
+		return clause{words: b.narrator.Words(i), decides: true}
+	case probe.AcquireRollback:
+		return clause{}
+	case probe.Rejected:
+		if a.Admitted {
+			return c.withBucket(a, clause{words: b.narrator.Words(i), interest: wrongDecision, wrong: true})
+		}
+		return c.withBucket(a, clause{words: b.rejection(i, a), interest: throttled})
+	case probe.Counted:
+		return b.counting(i, a, c)
+	case probe.FannedOut:
+		return c.describeShardRequests()
+	case probe.Released:
+		if e.Bucket != 0 && e.Bucket == a.SharedBucket {
+			return b.releases.describe(i)
+		}
+	}
+	return clause{words: b.narrator.Words(i)}
+}
+
+// rejection says why a search is throttled. Its event tells only of the node's own bucket.
+func (b *run) rejection(i int, a *narration.Admission) string {
+	switch {
+	case a.SharedBucket == 0:
+		return b.narrator.Words(i)
+	case a.OwnerReply == "":
+		return "is throttled"
+	case a.OwnerReply == wlm.SharedFull && a.SharedLimit == 1:
+		return "is throttled: the shared bucket is full, since its only permit is held"
+	case a.OwnerReply == wlm.SharedFull:
+		return "is throttled: all " + safetext.Thousands(a.SharedLimit) + " shared permits are held"
+	case a.OwnerReply == wlm.SharedNotOwner:
+		return "is throttled: the node that it asked does not own the shared bucket"
+	}
+	return "is throttled: the shared bucket’s owner did not respond"
+}
+
+// counting says where a 429 was counted, unless that happened at once and as it should.
+func (b *run) counting(i int, a *narration.Admission, c *Client) clause {
+	e := &b.events[i]
+	switch {
+	case a.Admitted || e.Detail != "" && e.Detail != e.Group:
+		return clause{words: b.narrator.Words(i), interest: wrongDecision, wrong: true}
+	case e.Detail == "" || b.lasts(c.rejection, i):
+		return clause{words: b.narrator.Words(i)}
+	}
+	return clause{}
+}
+
+// withBucket completes the clause of an admission if a known bug has put the search into another user's or
+// role's bucket.
+func (c *Client) withBucket(a *narration.Admission, said clause) clause {
+	said.decides = true
+	name, kind := c.principal.under(a.By), principalKind(a.By)
+	switch {
+	case c.bucketMate != nil:
+		said.words += fmt.Sprintf("; it shares a bucket with another %s, %s", kind, quoted(c.bucketMate.sent))
+		said.interest, said.wrong = wrongDecision, true
+	case name.charged != name.sent:
+		said.words += fmt.Sprintf("; it uses the bucket of another %s, %s", kind, quoted(name.charged))
+		said.interest, said.wrong = max(said.interest, mishandledName), true
+	}
+	return said
+}
+
+// principalKind returns "user" or "role" for what a limit applies to.
+func principalKind(by string) string {
+	if by == string(cluster.ByUsername) {
+		return "user"
+	}
+	return by
+}
+
+// describeSharedRequest describes a request to another node for a shared permit. The key of a per-user or per-role
+// bucket has the name in plain text.
+func (c *Client) describeSharedRequest(a *narration.Admission) clause {
+	if c.owner == "" {
+		return clause{}
+	}
+	said := clause{words: "requests a shared permit from " + c.owner, decides: true}
+	if a.By != string(cluster.ByGroup) {
+		said.words += fmt.Sprintf(", in a message that carries the %s name %s", principalKind(a.By), quoted(c.principal.under(a.By).charged))
+		said.interest, said.wrong = mishandledName, true
+	}
+	return said
+}
+
+// describeShardRequests mentions the requests to the data nodes only if they carry a name, by a known bug.
+func (c *Client) describeShardRequests() clause {
+	if c.toldNodes == nil {
+		return clause{}
+	}
+	name := "user name " + quoted(c.principal.user.sent)
+	if c.principal.user.hash == "" {
+		name = "role name " + quoted(c.principal.role.sent)
+	}
+	to := safetext.Enumerate(c.toldNodes)
+	if len(c.toldNodes) > maxListed {
+		to = strconv.Itoa(len(c.toldNodes)) + " other nodes"
+	}
+	return clause{words: fmt.Sprintf("sends the %s to %s, in a header of its shard requests", name, to), interest: mishandledName, wrong: true}
+}

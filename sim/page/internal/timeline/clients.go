@@ -1,0 +1,261 @@
+package timeline
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/internal/narration"
+	"github.com/wlmsim/wlmsim/sim/internal/nodestate"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// Client is what gets a lane beside a node: one attempt of a search, a nested search, or another request.
+type Client struct {
+	Node  string `json:"node"`
+	User  string `json:"user,omitempty"`
+	Group string `json:"group,omitempty"`
+	// Series names the chart that counts the attempt: its load, "steps" or "sent to ALIAS". It is "" for a nested
+	// search, and for a request that is no search.
+	Series string        `json:"series,omitempty"`
+	From   time.Duration `json:"from"`
+	Status int           `json:"status,omitempty"`
+	// Cause is the name of the metric that says why an attempt was throttled, or "" if it was not.
+	Cause string `json:"cause,omitempty"`
+	// LatencyMS is set for a served attempt. That of a load includes [result.LoadDetail.RoundTripMS].
+	LatencyMS float64 `json:"latency_ms,omitempty"`
+	// Acquired and Released are the numbers of the events between which the search holds a permit. Released
+	// is 0 if it still holds it when the history ends.
+	Acquired uint64 `json:"acquired,omitempty"`
+	Released uint64 `json:"released,omitempty"`
+	// Buckets has the places in [Run.Buckets], from 0, of those in which the search has requested a permit.
+	Buckets []int `json:"buckets,omitempty"`
+
+	place     int    // in [Run.Clients], from 1
+	name      string // "" for a request that is no search
+	nested    bool
+	parent    *Client // of a nested or remote search
+	previous  *Client // an earlier repetition with the same name
+	principal principal
+	// bucketMate is another user or role that has used the search's bucket before, or nil.
+	bucketMate *principalName
+	rejection  int // the index of the event in which it was over its limit
+
+	owner     string   // the other node that it has sent a request for a shared permit
+	toldNodes []string // Its shard requests to these nodes have carried its principal.
+	activity  activity // after the last event that has been put into a row
+}
+
+// label returns what a row calls the client.
+func (c *Client) label() string {
+	switch {
+	case c.name == "":
+		return "client of " + c.Node
+	case c.nested:
+		return c.name + " (nested search)"
+	case c.User != "":
+		return c.name + " (" + c.User + ")"
+	}
+	return c.name
+}
+
+// observeActivity follows the client's activity. It does nothing if c is nil.
+func (c *Client) observeActivity(e *history.Event) {
+	if c == nil {
+		return
+	}
+	held := c.activity.Holds
+	c.activity.observe(e)
+	if c.nested { // It has no events of a client.
+		c.activity.Busy = e.Kind != string(probe.Released) && e.Kind != string(probe.Counted)
+	}
+	if c.activity.Holds && !held {
+		c.Acquired = e.Seq
+	} else if held && !c.activity.Holds {
+		c.Released = e.Seq
+	}
+}
+
+// principal is who has sent a search.
+type principal struct{ user, role principalName }
+
+// principalName is a user or a role. Its names are "" if the result does not list them.
+type principalName struct {
+	hash    string // "" if the search has none
+	sent    string
+	charged string // A profile can charge another name than the one sent, as "Lee" for "Lee, Ann".
+}
+
+func principalOf(key string, names map[string]string) principal {
+	user, role, _ := history.SplitPrincipal(key)
+	name := func(by cluster.Attribute, hash string) principalName {
+		return principalName{hash, names[hash], cmp.Or(names[string(by)+" "+key], names[hash])}
+	}
+	return principal{name(cluster.ByUsername, user), name(cluster.ByRole, role)}
+}
+
+// under returns the name that a limit applies to. It is the zero value for a limit of the whole group.
+func (p *principal) under(by string) principalName {
+	switch cluster.Attribute(by) {
+	case cluster.ByUsername:
+		return p.user
+	case cluster.ByRole:
+		return p.role
+	}
+	return principalName{}
+}
+
+// clients finds out which client each event belongs to.
+type clients struct {
+	result *result.Result
+	all    []*Client
+	of     []*Client // one for each event; nil if it belongs to none
+
+	searches   map[string]*Client // the latest with each name
+	requests   map[requestKey][]*Client
+	grantees   map[*nodestate.Permit]*Client
+	firstUsers map[uint64]principalName // by the hash of a bucket
+	roundTrips map[string]float64       // by load
+}
+
+// requestKey identifies the requests of one step to one node. They are assumed to end in the order in which they began.
+type requestKey struct{ node, id, description string }
+
+func findClients(r *result.Result, events []history.Event, narrator *narration.Narrator) *clients {
+	cs := &clients{
+		result: r, all: []*Client{}, of: make([]*Client, len(events)),
+		searches: map[string]*Client{}, requests: map[requestKey][]*Client{}, grantees: map[*nodestate.Permit]*Client{},
+		firstUsers: map[uint64]principalName{}, roundTrips: map[string]float64{},
+	}
+	for _, l := range r.LoadDetails {
+		cs.roundTrips[l.Name] = l.RoundTripMS
+	}
+	for i := range events {
+		if narrator.Posthumous(i) {
+			continue
+		}
+		if cs.of[i] = cs.find(&events[i], narrator.Permit(i)); cs.of[i] != nil {
+			cs.observe(cs.of[i], i, &events[i], narrator.Admission(i))
+		}
+	}
+	return cs
+}
+
+// find returns the client of an event, or nil. permit is the one that the event concerns, or nil.
+func (cs *clients) find(e *history.Event, permit *nodestate.Permit) *Client {
+	switch e.Kind {
+	case history.RequestSent:
+		c := cs.addSearch(e)
+		c.principal = principalOf(e.Detail, cs.result.Names)
+		c.User, c.Series = c.principal.user.sent, cs.seriesOf(e)
+		return c
+	case string(probe.CoordinatorRead):
+		if parent := cs.searches[narration.ParentOf(e.Search)]; parent != nil && e.Search[len(parent.name)] == '/' {
+			c := cs.addSearch(e)
+			c.nested, c.principal, c.User = true, parent.principal, parent.User
+			return c
+		}
+	case history.WriteBegin, history.WriteEnd:
+		return cs.findRequest(e)
+	case string(probe.ClusterProposed):
+		return nil // Its field Search has the ID of a request.
+	case string(probe.SharedGrant):
+		cs.grantees[permit] = cs.searches[e.Search]
+	case string(probe.SharedReturn):
+		return cs.grantees[permit]
+	case history.Message, history.MessageLost:
+		c := cmp.Or(cs.searches[e.Search], cs.searches[narration.ParentOf(e.Search)])
+		for c != nil && c.From > e.Sent && c.previous != nil {
+			c = c.previous
+		}
+		return c
+	}
+	return cs.searches[e.Search]
+}
+
+func (cs *clients) add(e *history.Event) *Client {
+	c := &Client{Node: e.Node, From: e.At, place: len(cs.all) + 1}
+	cs.all = append(cs.all, c)
+	return c
+}
+
+func (cs *clients) addSearch(e *history.Event) *Client {
+	c := cs.add(e)
+	c.name, c.previous, c.parent = e.Search, cs.searches[e.Search], cs.searches[narration.ParentOf(e.Search)]
+	cs.searches[e.Search] = c
+	return c
+}
+
+func (cs *clients) findRequest(e *history.Event) *Client {
+	key := requestKey{e.Node, e.Search, e.Detail}
+	open := cs.requests[key]
+	switch {
+	case e.Kind == history.WriteBegin:
+		c := cs.add(e)
+		cs.requests[key] = append(open, c)
+		return c
+	case len(open) == 0:
+		return nil
+	}
+	cs.requests[key] = open[1:]
+	return open[0]
+}
+
+// attemptSuffix matches what follows the name of a load in that of an attempt: the number of the search, that of
+// a retry, and that of an item of a multi-search.
+var attemptSuffix = regexp.MustCompile(`-\d+(\.\d+)?(#\d+)?$`)
+
+func (cs *clients) seriesOf(sent *history.Event) string {
+	if alias := remoteOf(cs.result, sent.Node); alias != "" && strings.Contains(sent.Search, "@"+alias) {
+		return "sent to " + alias
+	}
+	if suffix := attemptSuffix.FindStringIndex(sent.Search); suffix != nil {
+		if _, isLoad := cs.result.Loads[sent.Search[:suffix[0]]]; isLoad {
+			return sent.Search[:suffix[0]]
+		}
+	}
+	return "steps"
+}
+
+// remoteOf returns the alias of a node's cluster, or "" for the local one.
+func remoteOf(r *result.Result, node string) string {
+	for _, remote := range r.Remotes {
+		if strings.HasPrefix(node, remote.Alias+"-") {
+			return remote.Alias
+		}
+	}
+	return ""
+}
+
+// observe adds to a client what event number i tells of it. a is nil until its coordinator has begun it.
+func (cs *clients) observe(c *Client, i int, e *history.Event, a *narration.Admission) {
+	switch e.Kind {
+	case string(probe.CoordinatorRead):
+		c.Group = e.Group
+	case string(probe.AcquireBegin), string(probe.SharedAsk):
+		name := c.principal.under(e.Detail)
+		if first, used := cs.firstUsers[e.Bucket]; !used {
+			cs.firstUsers[e.Bucket] = name
+		} else if first.hash != name.hash {
+			c.bucketMate = &first
+		}
+	case string(probe.Rejected):
+		c.rejection = i
+		// The 429 of a nested or remote search can become that of the client's search.
+		for affected := c; affected != nil && a != nil && a.Throttled(); affected = affected.parent {
+			affected.Cause = a.Cause().Name
+		}
+	case history.RequestAnswered:
+		c.Status = e.Status
+		if e.Status != 429 {
+			c.Cause = ""
+		}
+		if e.Status == 200 {
+			c.LatencyMS = float64((e.At-c.From).Microseconds())/1000 + cs.roundTrips[c.Series]
+		}
+	}
+}

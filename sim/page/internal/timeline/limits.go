@@ -1,0 +1,36 @@
+package timeline
+
+import (
+	"sort"
+
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// limitChanges says which groups' limits a publication changes, so that its row can show them.
+type limitChanges struct {
+	result   *result.Result
+	byRemote map[string][]result.LimitChange // in the order of their versions
+}
+
+func newLimitChanges(r *result.Result) limitChanges {
+	l := limitChanges{r, map[string][]result.LimitChange{}}
+	if r.Timeline != nil {
+		for _, c := range r.Timeline.Limits {
+			remote := remoteOf(r, c.Group) // A remote group's name begins like those of its cluster's nodes.
+			l.byRemote[remote] = append(l.byRemote[remote], c)
+		}
+	}
+	return l
+}
+
+func (l limitChanges) changedGroups(node string, before, after uint64) (groups []string) {
+	changes := l.byRemote[remoteOf(l.result, node)]
+	from := sort.Search(len(changes), func(i int) bool { return changes[i].Version > before })
+	for _, c := range changes[from:] {
+		if c.Version > after {
+			break
+		}
+		groups = append(groups, c.Group)
+	}
+	return groups
+}

@@ -1,0 +1,151 @@
+package timeline
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// Message is a message between two nodes.
+type Message struct {
+	// Client is the place in [Run.Clients], from 1, of the message's search. It is 0 for a cluster state.
+	Client int           `json:"client,omitempty"`
+	From   string        `json:"from"`
+	To     string        `json:"to"`
+	Sent   time.Duration `json:"sent"`
+	At     time.Duration `json:"at"` // when it arrived, unless Fate is set
+	Fate   fate          `json:"fate,omitempty"`
+	Note   string        `json:"note,omitempty"` // stands in place of the time that the message took
+	// CarriesName is set if the message has the name of a user or role, by a known bug.
+	CarriesName bool `json:"carries_name,omitempty"`
+}
+
+// fate is set for a message without a time of arrival.
+type fate string
+
+const (
+	lost    fate = "lost"
+	unknown fate = "unknown"
+)
+
+// messages returns the messages of searches, and the way of each cluster state from the leader to the other nodes.
+// It also tells each search where its name has gone.
+func (b *run) messages() []*Message {
+	m := matcher{
+		all: []*Message{}, headerLeaks: leaksHeader(b.result),
+		searches: map[*Client]*searchMessages{}, outages: outages{down: map[string]time.Duration{}},
+	}
+	for i := range b.events {
+		e, c := &b.events[i], b.clients.of[i]
+		m.outages.observe(e)
+		if c == nil || c.name == "" {
+			continue
+		}
+		m.observe(e, c)
+		if permit := b.narrator.Permit(i); e.Kind == string(probe.Released) && b.releases.isLost(permit) {
+			m.all = append(m.all, &Message{Client: c.place, From: e.Node, To: permit.CountedBy.Node, Sent: e.At, At: e.At, Fate: lost})
+		}
+	}
+	return append(m.all, b.commits.deliveries...)
+}
+
+// leaksHeader reports whether the run's check has found names in the header of shard requests. The history has
+// no contents of messages, so that is the only evidence.
+func leaksHeader(r *result.Result) bool {
+	for _, bug := range check.KnownBugs(wlm.Switches{PrincipalCarrier: wlm.CarrierHeader}) {
+		shows := func(c result.Check) bool { return slices.Contains(c.KnownBugs.Items(), bug.Why) }
+		if bug.Window == check.AnyTime && slices.ContainsFunc(r.Checks, shows) {
+			return true
+		}
+	}
+	return false
+}
+
+// matcher works out what each message of a search was for, and what became of it.
+//
+// The event "message.lost" says only that the sender of a request has stopped waiting, as a cancelled search does
+// at once. The request may still arrive. The history then takes that arrival for the arrival of the search's next
+// message to the same node.
+type matcher struct {
+	all         []*Message
+	headerLeaks bool
+	searches    map[*Client]*searchMessages
+	outages     outages
+}
+
+// searchMessages is what a matcher knows of one search so far.
+type searchMessages struct {
+	permitBy  string         // what its shared limit applies to, once it has requested a shared permit
+	answered  *history.Event // the end of that request
+	fannedOut *history.Event
+	abandoned []*Message
+	// misleading has those of abandoned whose arrival could still be taken for that of another message.
+	misleading []*Message
+}
+
+func (m *matcher) observe(e *history.Event, c *Client) {
+	s := m.searches[c]
+	if s == nil {
+		s = &searchMessages{}
+		m.searches[c] = s
+	}
+	switch e.Kind {
+	case string(probe.SharedAsk):
+		s.permitBy = e.Detail
+	case string(probe.SharedAnswered):
+		s.answered = e
+	case string(probe.FannedOut):
+		s.fannedOut = cmp.Or(s.fannedOut, e)
+	case string(probe.DataNodeAnswer), string(probe.SharedGrant):
+		for _, request := range s.abandoned {
+			if request.To == e.Node && request.From == c.Node {
+				request.Fate, request.Note = unknown, "not awaited any longer, but "+e.Node+" handled a request of the search"
+			}
+		}
+	case history.Message, history.MessageLost:
+		message := &Message{Client: c.place, From: e.Detail, To: e.Node, Sent: e.Sent, At: e.At}
+		m.all = append(m.all, message)
+		m.decideFate(message, s, e.Kind == history.MessageLost)
+		if message.From == c.Node {
+			m.classifyRequest(message, s, c)
+		}
+	}
+}
+
+func (m *matcher) decideFate(message *Message, s *searchMessages, abandoned bool) {
+	sameWay := func(other *Message) bool { return other.From == message.From && other.To == message.To }
+	switch i := slices.IndexFunc(s.misleading, sameWay); {
+	case abandoned && m.outages.between(message):
+		message.Fate = lost
+	case abandoned:
+		message.Fate, message.Note = unknown, "not awaited any longer"
+	case i >= 0:
+		message.Fate, message.Note = unknown, "time of arrival unknown"
+		s.misleading = slices.Delete(s.misleading, i, i+1)
+	}
+	if abandoned {
+		s.abandoned, s.misleading = append(s.abandoned, message), append(s.misleading, message)
+	}
+}
+
+// classifyRequest tells a request for a shared permit from the first requests to the shards, and notes which of
+// them carry a name. Later messages can be of any kind.
+func (m *matcher) classifyRequest(request *Message, s *searchMessages, c *Client) {
+	hasPrincipal := c.principal.user.hash != "" || c.principal.role.hash != ""
+	switch {
+	case s.permitBy != "" && (s.answered == nil || request.Sent < s.answered.At):
+		c.owner = request.To
+		request.CarriesName = principalKind(s.permitBy) != "group"
+	case m.headerLeaks && hasPrincipal && (s.fannedOut == nil || request.Sent <= s.fannedOut.At):
+		request.CarriesName = true
+		if i, found := slices.BinarySearch(c.toldNodes, request.To); !found {
+			c.toldNodes = slices.Insert(c.toldNodes, i, request.To)
+		}
+	}
+}

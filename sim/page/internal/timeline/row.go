@@ -1,0 +1,98 @@
+package timeline
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// Row is what one search, client or node did at one moment. Runs and schedules have these fields in common.
+type Row struct {
+	Number uint64 `json:"number"`          // of its first event in a run, or of its step in a schedule
+	Name   string `json:"name,omitempty"`  // who did it
+	Text   string `json:"text"`            // what they did
+	Wrong  bool   `json:"wrong,omitempty"` // The row shows a bug.
+	Lag    bool   `json:"lag,omitempty"`   // The row is in a registration lag.
+	activity
+	Response string `json:"response,omitempty"` // the status that a client gets in this row, or "–" for none
+	Panel    Panel  `json:"panel,omitzero"`
+}
+
+// activity is the state of a row's thread after the row, which is drawn in its lane.
+type activity struct {
+	Busy  bool `json:"busy,omitempty"`  // A request is in progress, or a cluster state is being applied.
+	Holds bool `json:"holds,omitempty"` // The search holds a permit.
+}
+
+func (a *activity) observe(e *history.Event) {
+	switch e.Kind {
+	case history.RequestSent, history.WriteBegin, string(probe.ApplierReceived):
+		a.Busy = true
+	case string(probe.Acquired):
+		a.Holds = true
+	case string(probe.SharedAnswered):
+		a.Holds = e.Detail == wlm.SharedGranted
+	case string(probe.Released):
+		a.Holds = false
+	case history.RequestAnswered, history.WriteEnd, string(probe.ApplierNotified):
+		*a = activity{}
+	}
+}
+
+// responseOf returns the [Row.Response] of an event, or "" if it ends no request.
+func responseOf(e *history.Event) string {
+	switch {
+	case e.Kind != history.RequestAnswered && e.Kind != history.WriteEnd:
+		return ""
+	case e.Status == 0:
+		return "–"
+	}
+	return strconv.Itoa(e.Status)
+}
+
+// sentence joins the clauses of a row, which all have the row's name as their subject. After a clause with
+// punctuation of its own, "and" would seem to continue only its last part.
+func sentence(clauses []string) string {
+	isPunctuated := func(clause string) bool { return strings.ContainsAny(clause, ":;,") }
+	if len(clauses) > 1 && slices.ContainsFunc(clauses[:len(clauses)-1], isPunctuated) {
+		return strings.Join(clauses, "; it ")
+	}
+	return safetext.Enumerate(clauses)
+}
+
+// quoted returns a name in quotes, or a description if the result does not have that name.
+func quoted(name string) string {
+	if name == "" {
+		return "(name not recorded)"
+	}
+	return strconv.Quote(name)
+}
+
+// describeNewGroups returns a text such as `group "g", which has no counters yet`.
+func describeNewGroups(groups []string) string {
+	names := make([]string, len(groups))
+	for i, group := range groups {
+		names[i] = strconv.Quote(group)
+	}
+	if len(names) == 1 {
+		return "group " + names[0] + ", which has no counters yet"
+	}
+	return "groups " + safetext.List(names, maxListed) + ", which have no counters yet"
+}
+
+// nameGroups puts the names of groups in place of their IDs.
+func nameGroups(events []history.Event, names map[string]string) {
+	for i := range events {
+		e := &events[i]
+		e.Group = cmp.Or(names[e.Group], e.Group)
+		if e.Kind == string(probe.Counted) {
+			e.Detail = cmp.Or(names[e.Detail], e.Detail)
+		}
+	}
+}

@@ -1,0 +1,269 @@
+package timeline
+
+import (
+	"slices"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/internal/narration"
+	"github.com/wlmsim/wlmsim/sim/internal/nodestate"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// Run is the timeline of a run. Its times are on the clock of the file, so they are negative while the cluster starts.
+type Run struct {
+	End      time.Duration `json:"end"` // the time of the last event
+	Clients  []*Client     `json:"clients"`
+	Rows     []*RunRow     `json:"rows"`
+	Messages []*Message    `json:"messages"`
+	Buckets  []*Bucket     `json:"buckets"`
+	// Faults is set only for a result without a timeline of its own, as from an early release.
+	Faults []result.Change `json:"faults,omitempty"`
+}
+
+// RunRow is a row of a run.
+type RunRow struct {
+	Row
+	At time.Duration `json:"at"`
+	// Client is the place in [Run.Clients], from 1, of the search or request that the row is about. It is 0 for none.
+	Client int `json:"client,omitempty"`
+	// Node is set if the row belongs into the lane of that node, instead of the lane of its client.
+	Node     string   `json:"node,omitempty"`
+	Interest interest `json:"interest,omitempty"`
+
+	first, last int // the indexes of its first and last event
+	clauses     []string
+	node        string   // The panel describes this node,
+	groups      []string // and these of its groups.
+}
+
+// interest ranks the rows at which a page may open. It opens at the first row of the highest rank.
+type interest int
+
+const (
+	begunWrite interest = iota + 1
+	begunSearch
+	begunFault
+	crashed
+	mishandledName // This known bug shows in nearly every search, so a 429 is more telling.
+	throttled
+	wrongDecision
+)
+
+// run has what is known of a run's events. Each of its stages reads all of them, because what a row says can
+// depend on later events.
+type run struct {
+	result   *result.Result
+	events   []history.Event
+	narrator *narration.Narrator
+	clients  *clients
+	commits  *commits
+	releases *releases
+}
+
+// OfRun returns the timeline of a run. It changes the events.
+func OfRun(r *result.Result, events []history.Event) *Run {
+	nameGroups(events, r.Names)
+	shiftToFileClock(events, r)
+	narrator := narration.New(events)
+	b := &run{result: r, events: events, narrator: narrator}
+	b.clients = findClients(r, events, narrator)
+	b.commits = findCommits(r, events, narrator)
+	b.releases = findReleases(events, narrator)
+
+	timeline := &Run{Clients: b.clients.all, Messages: b.messages()}
+	timeline.Rows = b.rows()
+	timeline.Buckets = b.addPanels(timeline.Rows)
+	if len(events) > 0 {
+		timeline.End = events[len(events)-1].At
+	}
+	if r.Timeline == nil {
+		timeline.Faults = faultsOf(events)
+	}
+	return timeline
+}
+
+func shiftToFileClock(events []history.Event, r *result.Result) {
+	if r.Timeline == nil {
+		return
+	}
+	origin := time.Duration(r.Timeline.Origin*float64(time.Second) + 0.5)
+	for i := range events {
+		events[i].At -= origin
+		events[i].Sent -= origin
+	}
+}
+
+// rows puts the consecutive events that one search, client or node has at one instant into one row.
+func (b *run) rows() (rows []*RunRow) {
+	var row *RunRow
+	var earlier versionSpan // of the publications that row has left out
+	for i := range b.events {
+		if b.narrator.Posthumous(i) {
+			continue
+		}
+		e, c := &b.events[i], b.clients.of[i]
+		c.observeActivity(e)
+		said := b.clause(i)
+		actor := b.actorOf(i)
+		continues := row != nil && row.At == e.At && row.actor() == actor && !b.beginsRow(i, row)
+		if !continues && said.words == "" {
+			continue
+		}
+		if !continues {
+			row, earlier = b.newRow(i, actor), versionSpan{}
+			rows = append(rows, row)
+		}
+
+		// A node that catches up publishes many states at once, and the row describes only the newest.
+		if e.Kind == string(probe.ApplierPublished) && said.words != "" {
+			if earlier.last > 0 {
+				row.clauses = row.clauses[:len(row.clauses)-1]
+				said.words += earlier.String()
+			}
+			earlier.add(e.Version)
+		}
+		b.add(row, i, said)
+	}
+	for _, row := range rows {
+		row.Text = sentence(row.clauses)
+	}
+	return rows
+}
+
+// actor identifies who acts in a row. With both fields set, a node does something about a search.
+type actor struct {
+	client int
+	node   string
+}
+
+func (r *RunRow) actor() actor { return actor{r.Client, r.Node} }
+
+func (b *run) actorOf(i int) actor {
+	e, c := &b.events[i], b.clients.of[i]
+	switch {
+	case c == nil:
+		return actor{node: e.Node}
+	case e.Kind == string(probe.SharedReturn) && !b.releases.isOwnBucket(i):
+		return actor{c.place, e.Node}
+	}
+	return actor{client: c.place}
+}
+
+// beginsRow reports whether an event needs a row of its own, although the same actor is in the row before.
+func (b *run) beginsRow(i int, before *RunRow) bool {
+	isFault := func(e *history.Event) bool { return e.Kind == history.FaultBegin || e.Kind == history.FaultEnd }
+	e, first := &b.events[i], &b.events[before.first]
+	switch {
+	case e.Node == "" || isFault(e) || isFault(first):
+		return true // These clauses are whole sentences.
+	case e.Kind == string(probe.ApplierPublished):
+		// A publication follows only others in its row. It would otherwise hide the one that caused a change of counters.
+		return first.Kind != e.Kind || len(before.clauses) > 1
+	}
+	return false
+}
+
+func (b *run) newRow(i int, by actor) *RunRow {
+	e := &b.events[i]
+	row := &RunRow{Row: Row{Number: e.Seq, Name: e.Node}, At: e.At, Client: by.client, Node: by.node, first: i, node: e.Node}
+	if c := b.clients.of[i]; c != nil {
+		if by.node == "" {
+			row.Name, row.node = c.label(), c.Node
+		}
+		row.addGroup(c.Group)
+	}
+	return row
+}
+
+// add extends a row by an event, which may have no words.
+func (b *run) add(row *RunRow, i int, said clause) {
+	e := &b.events[i]
+	row.last = i
+	row.Interest = max(row.Interest, said.interest)
+	row.Wrong = row.Wrong || said.wrong
+	if c := b.clients.of[i]; c != nil && row.Node == "" {
+		row.activity = c.activity
+	}
+	if response := responseOf(e); response != "" {
+		row.Response = response
+	}
+	if said.words == "" {
+		return
+	}
+
+	if row.Client > 0 && b.events[row.first].Kind == history.RequestSent && len(row.clauses) == 1 && said.decides {
+		row.clauses = row.clauses[:0] // "acquires a permit" says more than "searches".
+	}
+	row.clauses = append(row.clauses, said.words)
+	row.addGroup(e.Group)
+	if e.Kind == string(probe.Counted) {
+		row.addGroup(e.Detail)
+	}
+	if lag := b.narrator.Lag(i); lag != nil {
+		for _, group := range lag.NewGroups {
+			row.addGroup(group)
+		}
+	}
+}
+
+// maxPanelGroups is how many groups fit beside each other in the panel of a run.
+const maxPanelGroups = 2
+
+func (r *RunRow) addGroup(group string) {
+	if group != "" && len(r.groups) < maxPanelGroups && !slices.Contains(r.groups, group) {
+		r.groups = append(r.groups, group)
+	}
+}
+
+// addPanels gives each row the state of its node. It follows the nodes anyway, so it also returns the charts
+// of the buckets.
+func (b *run) addPanels(rows []*RunRow) []*Bucket {
+	panels := newPanels(nodestate.LimitsOfRun(b.result), "an empty state")
+	charts := newCharts(panels.nodes)
+	limits := newLimitChanges(b.result)
+	lagEnds := map[string]int{} // by node: the event that ends its latest lag, if that is a lasting one
+	for i := range b.events {
+		e := &b.events[i]
+		before := panels.nodes.Process(e.Node).Version
+		effect := panels.observe(e)
+		if effect.Posthumous {
+			continue
+		}
+		charts.observe(e, effect, b.clients.of[i], b.narrator.Admission(i))
+		if lag := b.narrator.Lag(i); lag != nil && b.lasts(i, lag.End) {
+			lagEnds[e.Node] = lag.End
+		}
+		if len(rows) == 0 || i < rows[0].first {
+			continue
+		}
+
+		row := rows[0]
+		if e.Kind == string(probe.ApplierPublished) && e.Node == row.Node {
+			for _, group := range limits.changedGroups(e.Node, before, e.Version) {
+				row.addGroup(group)
+			}
+		}
+		if i < row.last {
+			continue
+		}
+		rows = rows[1:]
+		if row.node == "" {
+			continue
+		}
+		f := focus{since: nodestate.Moment(row.first)}
+		if a := b.narrator.Admission(i); a != nil {
+			f.local, f.shared = a.LocalBucket, a.SharedBucket
+		}
+		row.Panel = Panel{panels.node(row.node, row.groups, f)}
+		row.Lag = i < lagEnds[row.node]
+	}
+	return charts.finish()
+}
+
+// lasts reports whether time passes between two events. Less than a millisecond does not count, since in a live
+// run every step takes some time. until may be the number of events.
+func (b *run) lasts(from, until int) bool {
+	return b.events[min(until, len(b.events)-1)].At-b.events[from].At >= time.Millisecond
+}

@@ -1,0 +1,46 @@
+'use strict';
+// The panel beside the rows of a run or a schedule: what the nodes have after the selected row.
+
+/**
+ * Inverts a value if the selected row has changed it.
+ * @param {unknown} value
+ * @param {boolean | undefined} changed
+ * @param {boolean} [wrong]
+ */
+const marked = (value, changed, wrong) => changed ? h('mark', {class: wrong && 'wrong'}, value) : value;
+
+/** @param {Holders} bucket */
+function holdersText({names, more, changed, limit}) {
+  const held = names?.map((name, i) => [i > 0 && ' ', h('span', {class: 'held'}, name)]);
+  const holders = held ? [held, more && ` and ${number(more)} more`] : 'none';
+  return h('div', {class: names && 'bucket'}, marked(holders, changed), h('span', {class: 'soft'}, `, ${limit}`));
+}
+
+/** @param {GroupState} group */
+const countersCell = group => group.counters ? marked('yes', group.counters_changed) : h('span', {class: 'missing'}, 'no');
+
+/** @param {GroupState} group */
+const permitsCell = ({buckets, more_buckets: more}) => [buckets.map(holdersText), more && `and ${many(more, 'more bucket')}`];
+
+/** @param {GroupState} group */
+function throttledCell({counters, throttled = 0, throttled_changed: changed, of_other_groups: others}) {
+  if (!counters) return 'none';
+  return [marked(String(throttled), changed, !!others), others && h('span', {class: 'fault'}, `, including ${number(others)} of another group`)];
+}
+
+/**
+ * Shows the state of some nodes, with a column for each of their groups.
+ * @param {NodeState[]} [nodes]
+ */
+function panel(nodes = []) {
+  const states = nodes.map((node, i) => [i > 0 && '; ', h('b', {}, node.name), ' ', marked(node.state, node.changed)]);
+  const columns = nodes.flatMap(node => (node.groups ?? []).map(group => ({node, group})));
+  /** @param {(group: GroupState) => unknown} cell */
+  const cells = cell => columns.map(({group}) => h('td', {}, cell(group)));
+  return [h('p', {}, states), columns.length > 0 && h('table', {},
+    h('thead', {}, row(h('td'), columns.map(({node, group}) => h('th', {}, code(group.name), nodes.length > 1 && ` on ${node.name}`)))),
+    h('tbody', {},
+      h('tr', {class: columns.every(({group}) => group.counters) && 'usual'}, h('th', {}, 'Has counters'), cells(countersCell)),
+      row(h('th', {}, 'Permits held by'), cells(permitsCell)),
+      row(h('th', {}, 'Throttled count'), cells(throttledCell))))];
+}

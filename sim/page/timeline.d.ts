@@ -1,0 +1,54 @@
+// The JSON of package timeline, whose comments explain the fields. Times are in nanoseconds.
+
+interface Holders { names?: string[], more?: number, changed?: boolean, limit: string }
+
+interface GroupState {
+  name: string, counters?: boolean, counters_changed?: boolean,
+  throttled?: number, throttled_changed?: boolean, of_other_groups?: number,
+  buckets: Holders[], more_buckets?: number,
+}
+
+interface NodeState { name: string, state: string, changed?: boolean, groups?: GroupState[] }
+
+interface RunRow {
+  number: number, at: number, name?: string, text: string, client?: number, node?: string, interest?: number,
+  wrong?: boolean, lag?: boolean, busy?: boolean, holds?: boolean, response?: string, panel?: NodeState[],
+}
+
+interface RunClient {
+  node: string, user?: string, group?: string, series?: string, from: number, status?: number, cause?: string,
+  latency_ms?: number, acquired?: number, released?: number, buckets?: number[],
+}
+
+interface RunMessage {
+  client?: number, from: string, to: string, sent: number, at: number,
+  fate?: 'lost' | 'unknown', note?: string, carries_name?: boolean,
+}
+
+type BucketPoint = [at: number, value: number];
+
+interface RunBucket { title: string, shared?: boolean, throttled: number, held: BucketPoint[], limit: BucketPoint[] }
+
+/** A fault or an update. Its times are in seconds. */
+interface Change { from: number, to: number, description: string, pending_until?: number }
+
+interface RunTimeline {
+  events: number, dropped?: number, end: number,
+  clients: RunClient[], rows: RunRow[], messages: RunMessage[], buckets: RunBucket[], faults?: Change[],
+}
+
+/** The parts of the address that a run's page reads. */
+interface RunAddress { node?: string, user?: string, group?: string, at?: string, step?: string }
+
+// What the type-checked scripts use of lanes.js and page.js.
+
+interface PictureLane { id: string, label: string, node?: boolean }
+type PictureRow = RunRow & { label: string, lane?: string };
+type PictureRows = PictureRow[] & {
+  /** the searches that began above the picture */
+  before: { lane: string, holds: boolean }[],
+  messages: (RunMessage & { lanes: string[], mine: boolean })[],
+  whole: boolean,
+};
+declare function picture(rows: PictureRows, lanes: PictureLane[], at: number, href: (row: PictureRow) => string): HTMLElement;
+declare let moves: (by: number) => void;

@@ -1,0 +1,70 @@
+package page
+
+import (
+	"encoding/json"
+	"errors"
+	"io"
+	"io/fs"
+
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/page/internal/timeline"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// withTimelines returns the results that get a timeline if it fits, in the order in which they claim the room. All
+// explorations come first, because their timelines are small and are the main part of their pages.
+func withTimelines(listed, important []*result.Result) (some []*result.Result) {
+	for _, r := range listed {
+		if r.Exploration != nil {
+			some = append(some, r)
+		}
+	}
+	for _, r := range important {
+		if r.Exploration == nil {
+			some = append(some, r)
+		}
+	}
+	return some
+}
+
+// mostPacked is more than the ratio between the sizes of a history and of its packed timeline.
+const mostPacked = 30
+
+// runTimeline is the JSON of a run's timeline.
+type runTimeline struct {
+	*timeline.Run
+	Events  int    `json:"events"`
+	Dropped uint64 `json:"dropped,omitempty"`
+	// Error says why the history cannot be read. One damaged file must not cost the whole report.
+	Error string `json:"error,omitempty"`
+}
+
+// packedTimeline returns the timeline of a run, or those of an exploration's schedules. It returns nil if a run has
+// no history, or one that is certainly too large.
+func packedTimeline(r *result.Result, open func(*result.Result) (fs.File, error), room int) ([]byte, error) {
+	if r.Exploration != nil {
+		return packedJSON(timeline.OfExploration(r))
+	}
+
+	f, err := open(r)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	if info, err := f.Stat(); err != nil || info.Size()/mostPacked > int64(room) {
+		return nil, err
+	}
+
+	header, events, err := history.Read(f)
+	if err != nil {
+		return packedJSON(runTimeline{Error: err.Error()})
+	}
+	return packedJSON(runTimeline{Run: timeline.OfRun(r, events), Events: header.Events, Dropped: header.Dropped})
+}
+
+func packedJSON(value any) ([]byte, error) {
+	return packed(func(w io.Writer) error { return json.NewEncoder(w).Encode(value) })
+}
