@@ -33,7 +33,9 @@ func TestTrackerAgreesWithTheNodes(t *testing.T) {
 		count = 3
 	}
 	reached, caught := map[string]bool{}, map[string]bool{}
-	for i := range count {
+	// Some seeds need further scenarios to reach every case and to catch every mistake.
+	needsMore := func(i int) bool { return !testing.Short() && i < 10*count && (hasFalse(reached) || hasFalse(caught)) }
+	for i := 0; i < count || needsMore(i); i++ {
 		seed := testenv.Seed(t)
 		random := rand.New(rand.NewPCG(seed, 0))
 		profile := wlm.Profiles()[i%len(wlm.Profiles())]
@@ -57,6 +59,10 @@ func TestTrackerAgreesWithTheNodes(t *testing.T) {
 	for name := range plantedMistakes() {
 		require.True(t, caught[name], "the comparison has missed a tracker that %s", name)
 	}
+}
+
+func hasFalse(flags map[string]bool) bool {
+	return slices.Contains(slices.Collect(maps.Values(flags)), false)
 }
 
 // generateScenario returns a scenario whose steps start in its first eight seconds.
