@@ -21,6 +21,7 @@ type facts struct {
 	permit      *nodestate.Permit
 	lag         *Lag
 	posthumous  bool
+	hasNamesake bool
 	hasCounters bool // The event's group has counters on its node afterwards.
 }
 
@@ -47,6 +48,7 @@ func New(events []history.Event) *Narrator {
 			continue
 		}
 		process := nodes.Process(e.Node)
+		f.hasNamesake = e.Kind == history.NodeStarted && nodes.Namesake(e.Node) != nil
 		f.hasCounters = process.Counters(e.Group).Exist
 		if e.Search == "" {
 			n.followLag(i, process, lags)
@@ -121,6 +123,8 @@ func (n *Narrator) LosesThrottling(i int) bool {
 func (n *Narrator) Words(i int) string {
 	e, f := &n.events[i], &n.facts[i]
 	switch step := probe.Step(e.Kind); {
+	case f.hasNamesake:
+		return "starts, although another node with that name is running"
 	case step == probe.MapWriteEnd && f.hasCounters:
 		return fmt.Sprintf("creates the counters of group %q", e.Group)
 	case step == probe.MapWriteEnd:

@@ -10,11 +10,11 @@ import (
 type Tracker struct {
 	now       Moment
 	processes map[processID]*Process
-	// latest has, for each node, the process that has reached a named step last. Two processes can have one
-	// name for a while, when a node joins under a name that is taken.
-	latest  map[string]*Process
-	limits  limits
-	permits permits
+	// latest has, for each node, the process of its last event. Two processes can have one name, when a node joins
+	// under a name that is taken. displaced then has the other one, if that has published a state.
+	latest, displaced map[string]*Process
+	limits            limits
+	permits           permits
 }
 
 // Moment counts the events that a [Tracker] has observed. A view compares moments to mark what a row has changed.
@@ -63,6 +63,7 @@ func New(recorded RecordedLimits) *Tracker {
 	return &Tracker{
 		processes: map[processID]*Process{},
 		latest:    map[string]*Process{},
+		displaced: map[string]*Process{},
 		limits:    newLimits(recorded),
 		permits:   newPermits(),
 	}
@@ -71,12 +72,25 @@ func New(recorded RecordedLimits) *Tracker {
 // Now returns the moment of the last event.
 func (t *Tracker) Now() Moment { return t.now }
 
-// Process returns the current process of a node.
+// Process returns the current process of a node. Of two processes with one name, it prefers the one that has published
+// a state, unless the last event has started or ended the other. A process that withdraws has no event for its end.
 func (t *Tracker) Process(node string) *Process {
-	if p := t.latest[node]; p != nil {
-		return p
+	p := t.latest[node]
+	if p == nil {
+		return &Process{Node: node, Down: true}
 	}
-	return &Process{Node: node, Down: true}
+	if other := t.Namesake(node); other != nil && !p.Published && p.Changed < t.now {
+		return other
+	}
+	return p
+}
+
+// Namesake returns a running process that has the same name as the process of a node's last event, or nil.
+func (t *Tracker) Namesake(node string) *Process {
+	if other := t.displaced[node]; other != nil && !other.Down && other != t.latest[node] {
+		return other
+	}
+	return nil
 }
 
 // Observe reads the next event.
@@ -112,7 +126,12 @@ func (t *Tracker) start(e *history.Event) *Process {
 		p = &Process{Node: e.Node, Changed: t.now, counters: map[string]*Counters{cluster.DefaultGroupID: {Exist: true}}}
 		t.processes[id] = p
 	}
-	t.latest[e.Node] = p
+	if before := t.latest[e.Node]; before != p {
+		if before != nil && before.Published {
+			t.displaced[e.Node] = before
+		}
+		t.latest[e.Node] = p
+	}
 	return p
 }
 
