@@ -115,7 +115,7 @@ function drawCurves(box, r, timeline, filters) {
   if (!timeline || !chosen.some(c => c.series)) return;
 
   const used = new Set(chosen.flatMap(c => c.buckets ?? []));
-  drawPermits(box, timeline.buckets.filter((_, i) => used.has(i)), clock);
+  drawPermits(box, timeline.buckets.filter((_, i) => used.has(i)), clock, timeline.dropped ? timeline.end : undefined);
   const dropped = timeline.dropped ? `; ${number(timeline.dropped)} later ones were not kept` : '';
   box.append(h('p', {class: 'soft'}, `Permits and attempts are based on ${number(timeline.events)} events${dropped}.`,
     filtered && used.size > 0 && ' A filter chooses among the buckets, but each chart has all searches of its bucket.', ' Click a chart to jump to the steps at that time.'));
