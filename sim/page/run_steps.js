@@ -89,7 +89,7 @@ function layOut(timeline, visible, start, filters) {
       lane = layout.addClient(r.client, client.node);
       if (!r.busy) layout.free(lane, client.node);
     }
-    rows.push({...r, lane, label: seconds(r.at).toFixed(3)});
+    rows.push({...r, lane, label: seconds(r.at).toFixed(3), killed_lanes: r.kills?.flatMap(client => layout.ofClient.get(client) ?? [])});
   }
   return {rows, layout, holders: holders.length, next: start + rows.length};
 }

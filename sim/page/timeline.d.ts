@@ -11,7 +11,7 @@ interface GroupState {
 interface NodeState { name: string, state: string, changed?: boolean, groups?: GroupState[] }
 
 interface RunRow {
-  number: number, at: number, name?: string, text: string, client?: number, node?: string, interest?: number,
+  number: number, at: number, name?: string, text: string, client?: number, node?: string, interest?: number, kills?: number[],
   wrong?: boolean, lag?: boolean, busy?: boolean, holds?: boolean, response?: string, panel?: NodeState[],
 }
 
@@ -43,7 +43,7 @@ interface RunAddress { node?: string, user?: string, group?: string, at?: string
 // What the type-checked scripts use of lanes.js and page.js.
 
 interface PictureLane { id: string, label: string, node?: boolean }
-type PictureRow = RunRow & { label: string, lane?: string };
+type PictureRow = RunRow & { label: string, lane?: string, killed_lanes?: string[] };
 type PictureRows = PictureRow[] & {
   /** the searches that began above the picture */
   before: { lane: string, holds: boolean }[],

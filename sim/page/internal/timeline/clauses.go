@@ -2,6 +2,7 @@ package timeline
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/wlmsim/wlmsim/cluster"
@@ -39,6 +40,9 @@ func (b *run) clause(i int) clause {
 		if e.Detail == rarepath.Elected {
 			return clause{words: "is elected leader"}
 		}
+	case string(probe.ClusterProposed):
+		// The leader also proposes changes of its own, such as the removal of a node, which no earlier row mentions.
+		return clause{words: "is about to propose a change of the cluster state"}
 	case string(probe.ApplierPublished):
 		return clause{words: b.publication(i)}
 	case string(probe.MapWriteBegin):
@@ -93,6 +97,9 @@ func (s versionSpan) String() string {
 	if s.first == s.last {
 		return fmt.Sprintf(" (it published v%d just before)", s.first)
 	}
+	if s.first+1 == s.last {
+		return fmt.Sprintf(" (it published v%d and v%d just before)", s.first, s.last)
+	}
 	return fmt.Sprintf(" (it published v%d to v%d just before)", s.first, s.last)
 }
 
@@ -126,7 +133,7 @@ func (b *run) searchClause(i int, a *narration.Admission, c *Client) clause {
 	case probe.Counted:
 		return b.counting(i, a, c)
 	case probe.FannedOut:
-		return c.describeShardRequests()
+		return b.describeShardRequests(c)
 	case probe.Released:
 		if e.Bucket != 0 && e.Bucket == a.SharedBucket {
 			return b.releases.describe(i)
@@ -203,7 +210,7 @@ func (c *Client) describeSharedRequest(a *narration.Admission) clause {
 }
 
 // describeShardRequests mentions the requests to the data nodes only if they carry a name, by a known bug.
-func (c *Client) describeShardRequests() clause {
+func (b *run) describeShardRequests(c *Client) clause {
 	if c.toldNodes == nil {
 		return clause{}
 	}
@@ -215,5 +222,10 @@ func (c *Client) describeShardRequests() clause {
 	if len(c.toldNodes) > maxListed {
 		to = strconv.Itoa(len(c.toldNodes)) + " other nodes"
 	}
-	return clause{words: fmt.Sprintf("sends the %s to %s, in a header of its shard requests", name, to), interest: mishandledName, wrong: true}
+	requests := "shard requests"
+	isElsewhere := func(node string) bool { return remoteOf(b.result, node) != remoteOf(b.result, c.Node) }
+	if slices.ContainsFunc(c.toldNodes, isElsewhere) {
+		requests = "requests" // A remote cluster may get the whole search instead.
+	}
+	return clause{words: fmt.Sprintf("sends the %s to %s, in a header of its %s", name, to, requests), interest: mishandledName, wrong: true}
 }

@@ -3,6 +3,7 @@ package timeline
 import (
 	"cmp"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -80,6 +81,37 @@ func (c *Client) observeActivity(e *history.Event) {
 	}
 }
 
+// begunSearches has the searches that each process has coordinated so far. A search has no event for its end if that
+// process goes down.
+type begunSearches map[processID][]*Client
+
+type processID struct {
+	node        string
+	incarnation int
+}
+
+// observe reads an event, whose client may be nil. If a process goes down, it ends the searches in progress
+// there, and returns their places.
+func (s begunSearches) observe(e *history.Event, c *Client) (killed []int) {
+	id := processID{e.Node, e.Incarnation}
+	switch {
+	case e.Kind == string(probe.CoordinatorRead) && c != nil:
+		s[id] = append(s[id], c)
+	case e.Kind == history.NodeCrashed || e.Kind == history.NodeStopped:
+		for _, search := range s[id] {
+			if search.activity.Holds {
+				search.Released = e.Seq
+			}
+			if search.activity.Busy {
+				killed = append(killed, search.place)
+			}
+			search.activity = activity{}
+		}
+		delete(s, id)
+	}
+	return killed
+}
+
 // principal is who has sent a search.
 type principal struct{ user, role principalName }
 
@@ -115,11 +147,11 @@ type clients struct {
 	all    []*Client
 	of     []*Client // one for each event; nil if it belongs to none
 
-	searches   map[string]*Client // the latest with each name
-	requests   map[requestKey][]*Client
-	grantees   map[*nodestate.Permit]*Client
-	firstUsers map[uint64]principalName // by the hash of a bucket
-	roundTrips map[string]float64       // by load
+	searches    map[string]*Client // the latest with each name
+	requests    map[requestKey][]*Client
+	grantees    map[*nodestate.Permit]*Client
+	bucketUsers map[uint64][]principalName // the first two users or roles of each bucket, by its hash
+	roundTrips  map[string]float64         // by load
 }
 
 // requestKey identifies the requests of one step to one node. They are assumed to end in the order in which they began.
@@ -129,7 +161,7 @@ func findClients(r *result.Result, events []history.Event, narrator *narration.N
 	cs := &clients{
 		result: r, all: []*Client{}, of: make([]*Client, len(events)),
 		searches: map[string]*Client{}, requests: map[requestKey][]*Client{}, grantees: map[*nodestate.Permit]*Client{},
-		firstUsers: map[uint64]principalName{}, roundTrips: map[string]float64{},
+		bucketUsers: map[uint64][]principalName{}, roundTrips: map[string]float64{},
 	}
 	for _, l := range r.LoadDetails {
 		cs.roundTrips[l.Name] = l.RoundTripMS
@@ -237,11 +269,12 @@ func (cs *clients) observe(c *Client, i int, e *history.Event, a *narration.Admi
 	case string(probe.CoordinatorRead):
 		c.Group = e.Group
 	case string(probe.AcquireBegin), string(probe.SharedAsk):
-		name := c.principal.under(e.Detail)
-		if first, used := cs.firstUsers[e.Bucket]; !used {
-			cs.firstUsers[e.Bucket] = name
-		} else if first.hash != name.hash {
-			c.bucketMate = &first
+		name, users := c.principal.under(e.Detail), cs.bucketUsers[e.Bucket]
+		if other := slices.IndexFunc(users, func(u principalName) bool { return u.hash != name.hash }); other >= 0 {
+			c.bucketMate = &users[other]
+		}
+		if len(users) == 0 || len(users) == 1 && c.bucketMate != nil {
+			cs.bucketUsers[e.Bucket] = append(users, name)
 		}
 	case string(probe.Rejected):
 		c.rejection = i

@@ -31,11 +31,14 @@ type RunRow struct {
 	// Node is set if the row belongs into the lane of that node, instead of the lane of its client.
 	Node     string   `json:"node,omitempty"`
 	Interest interest `json:"interest,omitempty"`
+	// Kills has the places in [Run.Clients] of the searches that end because this row's node goes down.
+	Kills []int `json:"kills,omitempty"`
 
-	first, last int // the indexes of its first and last event
-	clauses     []string
-	node        string   // The panel describes this node,
-	groups      []string // and these of its groups.
+	first, last  int // the indexes of its first and last event
+	clauses      []string
+	onlySearches bool     // Its only clause says that a search was sent.
+	node         string   // The panel describes this node,
+	groups       []string // and these of its groups.
 }
 
 // interest ranks the rows at which a page may open. It opens at the first row of the highest rank.
@@ -99,12 +102,14 @@ func shiftToFileClock(events []history.Event, r *result.Result) {
 func (b *run) rows() (rows []*RunRow) {
 	var row *RunRow
 	var earlier versionSpan // of the publications that row has left out
+	begun := begunSearches{}
 	for i := range b.events {
 		if b.narrator.Posthumous(i) {
 			continue
 		}
 		e, c := &b.events[i], b.clients.of[i]
 		c.observeActivity(e)
+		killed := begun.observe(e, c)
 		said := b.clause(i)
 		actor := b.actorOf(i)
 		continues := row != nil && row.At == e.At && row.actor() == actor && !b.beginsRow(i, row)
@@ -125,6 +130,7 @@ func (b *run) rows() (rows []*RunRow) {
 			earlier.add(e.Version)
 		}
 		b.add(row, i, said)
+		row.Kills = append(row.Kills, killed...)
 	}
 	for _, row := range rows {
 		row.Text = sentence(row.clauses)
@@ -193,9 +199,10 @@ func (b *run) add(row *RunRow, i int, said clause) {
 		return
 	}
 
-	if row.Client > 0 && b.events[row.first].Kind == history.RequestSent && len(row.clauses) == 1 && said.decides {
+	if row.onlySearches && said.decides {
 		row.clauses = row.clauses[:0] // "acquires a permit" says more than "searches".
 	}
+	row.onlySearches = e.Kind == history.RequestSent
 	row.clauses = append(row.clauses, said.words)
 	row.addGroup(e.Group)
 	if e.Kind == string(probe.Counted) {

@@ -130,6 +130,30 @@ func TestRowsSayWhatTheRunShows(t *testing.T) {
 			want: []string{`^!first \(a,b\) .*uses the bucket of another user, "a"`, `^!second \(a\) is throttled.*shares a bucket with another user, "a,b"`},
 		},
 		{
+			name: "a comma, after the other user was first", profile: "submitted", scenario: small + `groups: {g: {node_limit: 1, by: username}}
+steps:
+  - {at: 1s, search: a, group: g, user: x}
+  - {at: 2s, search: b, group: g, user: "x,y", takes: 2s}
+  - {at: 3s, search: c, group: g, user: x}`,
+			want: []string{`^!c \(x\) is throttled.*shares a bucket with another user, "x,y"`}, never: `^.?a \(x\).*another user`,
+		},
+		{
+			name: "a name that is sent to a remote cluster", profile: "submitted", scenario: "remote/a-principal-stays-in-its-cluster.yaml",
+			want: []string{`^!minimized .*sends the user name "alice" to far-d1, in a header of its requests`},
+		},
+		{
+			name: "a request for a shared permit that takes no time", scenario: `cluster: {managers: 1, data: 2, latency: 0s}
+groups: {g: {shared_limit: 1, by: username}}
+steps: [{at: 1s, search: a, group: g, user: al, via: m1}]`,
+			want: []string{`^!a \(al\) requests a shared permit from d\d, in a message that carries the user name "al"`, `acquires a shared permit`},
+		},
+		{
+			name: "a join under a name that is taken", scenario: small + `steps:
+  - {at: 2s, join: d2, id: second, expect: 409}
+  - {at: 5s, delay: applier.published, node: d2, for: 1s, allow_no_effect: true}`,
+			want: []string{`^d2 starts, although another node with that name is running \| d2 has no state yet`, `^d2 fault begins.* d2 has state v`},
+		},
+		{
 			name: "a slow applier", scenario: small + `groups: {g: {node_limit: 3}}
 steps:
   - {at: 1s, delay: applier.received, node: d1, for: 4s}
@@ -271,6 +295,22 @@ func TestReleaseIsCalledLostOnlyIfNothingElseExplainsTheDelay(t *testing.T) {
 	}
 }
 
+func TestCrashEndsANestedSearch(t *testing.T) {
+	r := run(t, `cluster: {managers: 1, data: 2, indices: {logs: {}, users: {takes: 5s}}}
+groups: {g: {node_limit: 2}}
+steps:
+  - {at: 500ms, search: earlier, index: logs, group: g, via: d1}
+  - {at: 1s, search: a, index: logs, group: g, via: d1, lookups: [users]}
+  - {at: 2s, crash: d1, for: 1s}`, "submitted")
+	got := timeline.OfRun(r, r.History.Events())
+
+	crash := got.Rows[slices.IndexFunc(got.Rows, func(row *timeline.RunRow) bool { return row.Text == "crashes" })]
+	require.Len(t, crash.Kills, 2, "search a and its nested search")
+	for _, place := range crash.Kills {
+		require.Equal(t, crash.Number, got.Clients[place-1].Released)
+	}
+}
+
 func TestAttemptsOfALoadHaveTheLatencyThatItsClientsSaw(t *testing.T) {
 	r := run(t, small+"load: {web: {via: [d1], every: 20ms, for: 2s, takes: 10ms}}", "")
 	var latencies []float64
@@ -280,6 +320,24 @@ func TestAttemptsOfALoadHaveTheLatencyThatItsClientsSaw(t *testing.T) {
 	}
 	slices.Sort(latencies)
 	require.InDelta(t, r.Loads["web"].Latency.P50, latencies[len(latencies)/2], 1)
+}
+
+// A history is cut off after any event when it reaches its limit.
+func TestEveryBeginningOfAHistoryHasATimeline(t *testing.T) {
+	r := run(t, `cluster: {managers: 1, data: 1}
+groups: {g: {node_limit: 1, shared_limit: 1, by: username}}
+steps:
+  - {at: 1s, search: a, group: g, user: al, via: m1, takes: 2s, every: 100ms, times: 3}
+  - {at: 1500ms, delay: wlm.map_write_begin, node: d1, for: 1s}
+  - {at: 1500ms, put_group: h, node_limit: 1}
+  - {at: 2s, crash: d1, for: 1s}`, "")
+	events := r.History.Events()
+	for length := range events {
+		for _, row := range timeline.OfRun(r, slices.Clone(events[:length])).Rows {
+			require.NotEmpty(t, row.Text, "row %d of %d events", row.Number, length)
+			require.NotContains(t, row.Text, "is lost", "after %d events", length)
+		}
+	}
 }
 
 // Early releases stored neither the limits nor the replies of owners.

@@ -76,6 +76,12 @@ func newSchedule(setup, steps []result.Step) *schedule {
 		})
 	}
 	s.narrator = narration.New(s.events)
+	for i, step := range s.steps {
+		// Earlier releases stored "is throttled" even for a search that was then admitted.
+		if !s.knowsStart() && step.Kind == string(probe.Rejected) && s.narrator.LosesThrottling(i) {
+			s.steps[i].Words = s.narrator.Words(i)
+		}
+	}
 	return s
 }
 

@@ -1,10 +1,12 @@
 package timeline_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/exact"
 	"github.com/wlmsim/wlmsim/sim/explore"
 	"github.com/wlmsim/wlmsim/sim/page/internal/timeline"
@@ -58,7 +60,11 @@ func TestScheduleTellsADeletedGroupFromItsSuccessor(t *testing.T) {
 func TestScheduleOfAnEarlierReleaseHasNoGuessedState(t *testing.T) {
 	r := replay(t, recreation, "submitted", searchesInTheSecondLag)
 	r.Exploration.Setup = nil
-	requireLines(t, describeSchedule(r), []string{`m1 has the initial state$`, `m1 has state v2$`}, `counters (true|false)|can see group`)
+	steps := r.Exploration.Outcomes[0].Steps
+	steps[slices.IndexFunc(steps, func(s result.Step) bool { return s.Kind == string(probe.Rejected) })].Words = "is throttled"
+
+	want := []string{`m1 has the initial state$`, `^second is over the limit, but is admitted.*m1 has state v2$`}
+	requireLines(t, describeSchedule(r), want, `counters (true|false)|can see group|is throttled`)
 }
 
 func TestSearchOfTheSetupHoldsItsPermitAndHasItsName(t *testing.T) {
