@@ -25,7 +25,7 @@ const permitsCell = ({buckets, more_buckets: more}) => [buckets.map(holdersText)
 /** @param {GroupState} group */
 function throttledCell({counters, throttled = 0, throttled_changed: changed, of_other_groups: others}) {
   if (!counters) return 'none';
-  return [marked(String(throttled), changed, !!others), others && h('span', {class: 'fault'}, `, including ${number(others)} of another group`)];
+  return [marked(String(throttled), changed, !!others), others && h('span', {class: 'fault'}, `, including ${number(others)} from another group`)];
 }
 
 /**

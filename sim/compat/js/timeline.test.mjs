@@ -52,7 +52,7 @@ const stepThrough = (address) => page.evaluate(async (hash) => {
 function displayOf({ name = '', text, panel = [] }) {
   const groups = panel.flatMap((node) => node.groups ?? []);
   /** @param {GroupState} g */
-  const count = (g) => `${g.throttled ?? 0}${g.of_other_groups ? `, including ${g.of_other_groups} of another group` : ''}`;
+  const count = (g) => `${g.throttled ?? 0}${g.of_other_groups ? `, including ${g.of_other_groups} from another group` : ''}`;
   return {
     text: `${name} ${text}`.trim(),
     nodes: panel.map((node) => `${node.name} ${node.state}`).join('; '),

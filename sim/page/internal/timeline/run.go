@@ -2,6 +2,7 @@ package timeline
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
@@ -87,14 +88,16 @@ func OfRun(r *result.Result, events []history.Event) *Run {
 	return timeline
 }
 
+// shiftToFileClock counts the times of events from time 0 of the file. It drops their nanoseconds, which no page
+// displays: as random digits, they would take a fifth of the page's room.
 func shiftToFileClock(events []history.Event, r *result.Result) {
-	if r.Timeline == nil {
-		return
+	var origin time.Duration
+	if r.Timeline != nil {
+		origin = time.Duration(r.Timeline.Origin*float64(time.Second) + 0.5)
 	}
-	origin := time.Duration(r.Timeline.Origin*float64(time.Second) + 0.5)
 	for i := range events {
-		events[i].At -= origin
-		events[i].Sent -= origin
+		e := &events[i]
+		e.At, e.Sent = (e.At - origin).Truncate(time.Microsecond), (e.Sent - origin).Truncate(time.Microsecond)
 	}
 }
 
@@ -134,6 +137,9 @@ func (b *run) rows() (rows []*RunRow) {
 	}
 	for _, row := range rows {
 		row.Text = sentence(row.clauses)
+		if row.Client == 0 { // After "m1 committed it", another "it" would not seem to be the row's node.
+			row.Text = strings.Join(row.clauses, ", and ")
+		}
 	}
 	return rows
 }
@@ -164,6 +170,8 @@ func (b *run) beginsRow(i int, before *RunRow) bool {
 	switch {
 	case e.Node == "" || isFault(e) || isFault(first):
 		return true // These clauses are whole sentences.
+	case e.Kind == string(probe.MapWriteBegin):
+		return true // It has words only if the change takes time.
 	case e.Kind == string(probe.ApplierPublished):
 		// A publication follows only others in its row. It would otherwise hide the one that caused a change of counters.
 		return first.Kind != e.Kind || len(before.clauses) > 1
