@@ -3,6 +3,7 @@ package simtest_test
 import (
 	"cmp"
 	"context"
+	"regexp"
 	"runtime"
 	"sync"
 	"testing"
@@ -220,4 +221,43 @@ func TestNodeFailsALimiterThatAppliesALimitAtTheNextRelease(t *testing.T) {
 	}
 	failure := interleaved(t, interleave.Options{Schedules: 20}, withLimiter(limitOfOne, newStale), searchThenLimits(3))
 	require.Contains(t, failure, "it granted only 1 of 3")
+}
+
+// The test takes about 870 steps. The spinning goroutines would add over 1,200 during the node's yields.
+func TestYieldsToAPluginDoNotCountTowardsMaxSteps(t *testing.T) {
+	spinners := func(node context.Context) dispatcher {
+		return func(job func()) {
+			job()
+			for range 50 {
+				looping(runtime.Gosched)(node)(func() {})
+			}
+		}
+	}
+	o := workerPlugin{releases: spinners}.options(limitOfOne)
+	require.Empty(t, interleaved(t, interleave.Options{Schedules: 1, MaxSteps: 1400}, o, searchThenLimits()))
+}
+
+// The node yields only if its limiter has been called, and a search without a group does not call it.
+func TestYieldsToAPluginAddNoSchedule(t *testing.T) {
+	schedules := func(group string) string {
+		explored := interleavedBody(t, interleave.Options{Schedules: 100}, func(t testing.TB) {
+			n := simtest.Node(t, workerPlugin{}.options(limitOfOne))
+			interleave.Setup(func() { n.Search(simtest.Search{Group: group}).Wait() })
+			var mu sync.Mutex
+			calls := 0
+			count := func() {
+				mu.Lock()
+				defer mu.Unlock()
+				calls++
+			}
+			go count() // This goroutine can still be runnable when the node yields.
+			count()
+		})
+		require.Empty(t, explored.text)
+		require.Contains(t, explored.log, "every schedule")
+		return regexp.MustCompile(`\d+ schedules \(\d+ sampled`).FindString(explored.log)
+	}
+	withoutYields := schedules("")
+	require.NotEmpty(t, withoutYields)
+	require.Equal(t, withoutYields, schedules("g"))
 }
