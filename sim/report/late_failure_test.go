@@ -44,3 +44,16 @@ func TestMarkdownListsTheWorstVerdictFirst(t *testing.T) {
 	})
 	require.Regexp(t, `(?s)\n\| failed .*\n\| inconclusive .*\n\| passed .*\n## failed: .*\n## inconclusive: `, text)
 }
+
+func TestLoadsAreSummedAlthoughTheFirstSeedHasNone(t *testing.T) {
+	results := []*result.Result{{File: "a.yaml", Profile: "3.10", Seed: 1, Verdict: check.Inconclusive}}
+	for seed := range uint64(11) {
+		loads := map[string]result.Searches{"web": {Sent: 21, Served: 21}}
+		results = append(results, &result.Result{File: "a.yaml", Profile: "3.10", Seed: 2 + seed, Verdict: check.Passed, Loads: loads})
+	}
+	for _, brief := range []bool{false, true} {
+		var out strings.Builder
+		require.NoError(t, report.Write(&out, "text", results, report.Options{Brief: brief}))
+		require.Regexp(t, `web +231 `, out.String(), "brief: %v", brief)
+	}
+}

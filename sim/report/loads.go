@@ -88,6 +88,11 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 	}
 }
 
+// withLoads returns the runs that have counted the searches of their loads. A run whose process has crashed has not.
+func withLoads(runs []*result.Result) []*result.Result {
+	return slices.DeleteFunc(slices.Clone(runs), func(r *result.Result) bool { return len(r.Loads) == 0 })
+}
+
 // searchesOf returns the searches of a load in each of some runs.
 func searchesOf(load string, runs []*result.Result) (all []result.Searches) {
 	for _, r := range runs {
