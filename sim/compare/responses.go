@@ -9,9 +9,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/history"
 )
 
-// responses returns the statuses of each search of a step, such as "429, 200" for a search with two repetitions.
-// They are in the order in which the repetitions were sent.
-func (p *pair) responses(r one, events []history.Event) map[string]string {
+// responses returns the statuses of each search of a step, in the order in which its repetitions were sent. A
+// repetition without a response has status 0.
+func (p *pair) responses(r one, events []history.Event) map[string][]int {
 	statuses := map[string][]int{} // by the name of the step's search
 	type repetition struct {
 		name  string
@@ -40,12 +40,27 @@ func (p *pair) responses(r one, events []history.Event) map[string]string {
 			delete(inFlight, e.Search)
 		}
 	}
+	return statuses
+}
 
-	all := map[string]string{}
-	for name := range statuses {
-		all[name] = statusList(statuses[name])
+// responseRows returns the row of a search whose statuses differ. If they change too often for one row, it divides the
+// repetitions into ranges, and returns a row for each range that differs.
+func responseRows(search string, a, b []int) (rows [][]string) {
+	const maxListWidth, repetitionsPerRow = 40, 8
+	label := "response to search " + search
+	if x, y := statusList(a), statusList(b); max(len(x), len(y)) <= maxListWidth {
+		return [][]string{row(label, x, y)}
 	}
-	return all
+
+	repetitions := max(len(a), len(b))
+	for from := 0; from < repetitions; from += repetitionsPerRow {
+		to := min(from+repetitionsPerRow, repetitions)
+		listOf := func(all []int) string { return statusList(all[min(from, len(all)):min(to, len(all))]) }
+		if x, y := listOf(a), listOf(b); x != y {
+			rows = append(rows, row(fmt.Sprintf("%s, %d to %d", label, from+1, to), x, y))
+		}
+	}
+	return rows
 }
 
 // isOfLoad reports whether a load has sent the search with this name, such as "web-17".

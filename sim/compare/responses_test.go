@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -23,5 +24,18 @@ func TestRepetitionsAreListedInTheOrderOfSending(t *testing.T) {
 	}
 	r := one{Result: &result.Result{Loads: map[string]result.Searches{"web": {}}}}
 	p := pair{r, r}
-	require.Equal(t, map[string]string{"b": "200, 429, no response", "c": "200 ×4"}, p.responses(r, events))
+	statuses := p.responses(r, events)
+	require.Len(t, statuses, 2)
+	require.Equal(t, [][]string{{"response to search b", "200, 429, no response", "200 ×4"}},
+		responseRows("b", statuses["b"], statuses["c"]))
+}
+
+func TestLongListOfStatusesShowsTheRangesThatDiffer(t *testing.T) {
+	before := slices.Repeat([]int{200, 429}, 50)
+	after := append(slices.Clone(before), 200)
+	after[9] = 200
+	require.Equal(t, [][]string{
+		{"response to search b, 9 to 16", "200, 429, 200, 429, 200, 429, 200, 429", "200, 200, 200, 429, 200, 429, 200, 429"},
+		{"response to search b, 97 to 101", "200, 429, 200, 429", "200, 429, 200, 429, 200"},
+	}, responseRows("b", before, after))
 }
