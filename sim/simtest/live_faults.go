@@ -21,8 +21,8 @@ type (
 // Status returns the current state of the cluster.
 func (c *LiveCluster) Status() *LiveStatus { return c.control.Status(context.Background()) }
 
-// Stop makes a node leave the cluster and shut down, like the step leave. Here and below, a
-// node is a name, "leader" or "all", and the test fails if the command is impossible.
+// Stop makes a node leave the cluster and shut down, like the step leave. In all fault methods of
+// LiveCluster, node is a name, "leader" or "all", and the test fails if the fault cannot be injected.
 func (c *LiveCluster) Stop(node string) {
 	c.t.Helper()
 	c.command("stop", control.Request{Node: node})
