@@ -109,7 +109,7 @@ func shownSteps(steps []profileRow, alone bool) (shown []profileRow, footer stri
 	case len(shown) > room:
 		return shown[:room], fmt.Sprintf("The profiles differ in %s.", safetext.Count(len(shown)-room, "more step"))
 	case steps != nil && !slices.ContainsFunc(shown, profileRow.differs):
-		return shown, "Every step has the same result under these profiles."
+		return shown, "Every step has the same result, so clients see no difference. Click a profile to see its messages."
 	}
 	return shown, ""
 }

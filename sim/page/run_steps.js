@@ -107,12 +107,15 @@ function openingOf(timeline, visible, address) {
     return {start: visible.findIndex(r => seconds(r.at) >= at), selected: 0};
   }
   const mostTelling = visible.reduce((best, r) => (r.interest ?? 0) > (best.interest ?? 0) ? r : best, visible[0]);
-  const firstStep = Math.max(0, visible.findIndex(r => r.interest && r.at >= 0));
+  const firstStep = [visible.findIndex(r => r.interest && r.at >= 0), visible.findIndex(r => r.at >= 0)].find(i => i >= 0) ?? 0;
   if (visible.length && layOut(timeline, visible, firstStep, address).next === visible.length) return {start: firstStep, selected: mostTelling.number};
-  let start = visible.indexOf(mostTelling);
-  while (start > 0 && mostTelling.client && visible[start - 1].client === mostTelling.client) start--;
+  let start = mostTelling?.interest ? visible.indexOf(mostTelling) : Math.min(firstStep, visible.length - 1);
+  while (start > 0 && mostTelling.interest && mostTelling.client && visible[start - 1].client === mostTelling.client) start--;
   return {start, selected: mostTelling?.number ?? 0};
 }
+
+/** @type {(m: RunMessage, r: RunRow) => boolean} */
+const belongsTo = (m, r) => m.client ? m.client === r.client : m.to === r.node && m.version === r.version;
 
 /**
  * Returns the messages of the searches in sight, and the states that reach the nodes in sight. Those of the
@@ -127,16 +130,22 @@ function messagesInSight(timeline, {rows, layout}, current, filters) {
   /** @param {RunMessage} m */
   const inSight = m => m.at >= from && m.sent <= until
     && (m.client ? layout.ofClient.has(m.client) : showsStates && layout.lanes.has(m.to) && (!filters.node || m.to === filters.node));
-  /** @param {RunMessage} m */
-  const isMine = m => m.client ? m.client === current.client : !current.client && m.to === current.node && m.at === current.at;
-  return timeline.messages.filter(inSight).map(m => ({...m, mine: isMine(m)}))
+  return timeline.messages.filter(inSight).map(m => ({...m, mine: belongsTo(m, current)}))
     .sort((a, b) => +b.mine - +a.mine || +(b.fate === 'lost') - +(a.fate === 'lost'));
 }
 
-/** @param {RunMessage[]} messages */
-const listMessages = messages => messages.length > 0 && h('p', {}, 'Messages: ', messages.map((m, i) => [i > 0 && '; ', `${m.from} → ${m.to} `,
-  m.fate === 'lost' ? h('span', {class: 'fault'}, '✕ lost') : h('span', {class: 'soft'}, m.note ? `(${m.note})` : time((m.at - m.sent) / 1e6)),
-  m.carries_name && h('span', {class: 'fault'}, ', carries the name')]));
+/**
+ * Lists all messages of a row's search, or the one that has brought its state, in the order in which they were sent.
+ * @param {RunTimeline} timeline
+ * @param {RunRow} current
+ */
+function listMessages(timeline, current) {
+  const all = timeline.messages.filter(m => belongsTo(m, current)).sort((a, b) => a.sent - b.sent);
+  const listed = all.slice(0, shownMessages).map((m, i) => [i > 0 && '; ', `${m.from} → ${m.to} `,
+    m.fate === 'lost' ? h('span', {class: 'fault'}, '✕ lost') : h('span', {class: 'soft'}, m.note ? `(${m.note})` : time((m.at - m.sent) / 1e6)),
+    m.carries_name && h('span', {class: 'fault'}, ', carries the name')]);
+  return all.length > 0 && h('p', {}, 'Messages: ', listed, all.length > shownMessages && `; and ${number(all.length - shownMessages)} more`);
+}
 
 /**
  * Explains the picture, and says what it leaves out.
@@ -150,6 +159,7 @@ const pictureLegend = (rows, messages, holders) => h('p', {class: 'soft'},
   rows.messages.some(m => m.fate === 'unknown') && ' A message ends halfway if the run does not show when it arrived.',
   rows.messages.some(m => m.carries_name) && ' A red arrow carries the name of a user or role.',
   rows.some(r => r.lag) && ' A row is shaded if its node is in a registration lag: it has published a cluster state, but its listeners have not finished.',
+  rows.some(r => r.panel?.[0].groups?.some(g => /#\d+$/.test(g.name))) && ' A group that was deleted and created again has a number, as in g#2.',
   rows.some(r => r.wrong) && ' A red row shows a bug.',
   messages > shownMessages && ` ${shownMessages} of ${number(messages)} messages are shown, starting with those of the selected row.`,
   holders > shownHolders && ` ${number(holders)} searches already hold permits; each is shown from its next event.`);
@@ -194,7 +204,7 @@ function drawSteps(box, timeline, address) {
     h('span', {class: 'soft', 'aria-live': 'polite'}, `${seconds(current.at).toFixed(4)} s`));
   const sameInstant = later?.at === rows[rows.length - 1].at;
   box.replaceChildren(pictureLegend(rows, messages.length, holders),
-    h('div', {id: 'order'}, view, h('div', {id: 'side'}, h('div', {id: 'node'}, buttons, panel(current.panel), listMessages(messages.filter(m => m.mine))))),
+    h('div', {id: 'order'}, view, h('div', {id: 'side'}, h('div', {id: 'node'}, buttons, panel(current.panel), listMessages(timeline, current)))),
     h('p', {}, later && h('a', {href: link({at: seconds(later.at), step: sameInstant ? later.number : undefined})}, `Continue from ${seconds(later.at).toFixed(3)} s`)));
   if (address.step || focused) {
     const now = /** @type {HTMLElement} */ (box.querySelector('[aria-current]'));

@@ -11,7 +11,7 @@ interface GroupState {
 interface NodeState { name: string, state: string, changed?: boolean, groups?: GroupState[] }
 
 interface RunRow {
-  number: number, at: number, name?: string, text: string, client?: number, node?: string, interest?: number, kills?: number[],
+  number: number, at: number, name?: string, text: string, client?: number, node?: string, interest?: number, version?: number, kills?: number[],
   wrong?: boolean, lag?: boolean, busy?: boolean, holds?: boolean, response?: string, panel?: NodeState[],
 }
 
@@ -22,7 +22,7 @@ interface RunClient {
 
 interface RunMessage {
   client?: number, from: string, to: string, sent: number, at: number,
-  fate?: 'lost' | 'unknown', note?: string, carries_name?: boolean,
+  version?: number, fate?: 'lost' | 'unknown', note?: string, carries_name?: boolean,
 }
 
 type BucketPoint = [at: number, value: number];

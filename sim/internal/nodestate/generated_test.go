@@ -163,7 +163,7 @@ func (r *reading) readTracker(nodes *nodestate.Tracker, name string, groupNames 
 	r.set(name, "", "version", p.Version)
 	for id, group := range groupNames {
 		limit, known := nodes.Limit(p, group)
-		r.set(name, id, "has an unknown limit", !known)
+		r.set(name, id, "has an unknown limit", p.Published && !known)
 		r.setLimits(name, id, limit.NodeLimit, limit.SharedLimit, limit.By)
 		if !slices.Contains(r.unreadable, name) {
 			r.set(name, id, "counters", p.Counters(group).Exist)

@@ -67,10 +67,11 @@ func publishesNoLimit(e *history.Event) bool {
 	return e.Detail != "" && (!v.Enabled || !v.Limited)
 }
 
-// Limit returns the limits that are in force for a group in the state that a process has published.
+// Limit returns the limits that are in force for a group in the state that a process has published. They are
+// unknown if it has published none.
 func (t *Tracker) Limit(p *Process, group string) (limit result.GroupLimit, known bool) {
 	if !p.Published || p.unlimited || group == cluster.DefaultGroupID {
-		return result.GroupLimit{Group: group}, true
+		return result.GroupLimit{Group: group}, p.Published
 	}
 	if t.limits.recorded != nil {
 		return t.limits.recorded(group, p.Version)

@@ -3,9 +3,11 @@ package nodestate
 import (
 	"container/list"
 	"iter"
+	"maps"
 	"slices"
 
 	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/wlm"
 )
 
 // Permit is a permit that a node counts, or has counted. Callers must not change it.
@@ -14,7 +16,9 @@ type Permit struct {
 	CountedBy           *Process // the coordinator, or the owner that has granted a shared permit
 	// Outlived means that the search has ended, but that the owner has not learned of that.
 	Outlived bool
-	Freed    bool // The permit was released, or its owner has reclaimed it.
+	// Late means that the search had stopped waiting for this shared permit before it learned of the grant.
+	Late  bool
+	Freed bool // The permit was released, or its owner has reclaimed it.
 }
 
 // BucketID identifies a bucket.
@@ -52,17 +56,20 @@ type groupOnProcess struct {
 	group   string
 }
 
+type requester struct{ coordinator, search string }
+
 // permits knows who holds the permits of each bucket.
 type permits struct {
 	buckets map[BucketID]*Bucket
 	groups  map[groupOnProcess]*groupBuckets
+	waiting map[requester]bool // These searches wait for the response to a request for a shared permit.
 
 	now     Moment
 	changed []BucketID // by the current event
 }
 
 func newPermits() permits {
-	return permits{buckets: map[BucketID]*Bucket{}, groups: map[groupOnProcess]*groupBuckets{}}
+	return permits{buckets: map[BucketID]*Bucket{}, groups: map[groupOnProcess]*groupBuckets{}, waiting: map[requester]bool{}}
 }
 
 // Bucket returns a bucket, or nil if it has no permits.
@@ -136,6 +143,26 @@ func (p *permits) free(b *Bucket, index int) *Permit {
 	return one
 }
 
+// granted adds a shared permit.
+func (p *permits) granted(owner *Process, e *history.Event) *Permit {
+	late := !p.waiting[requester{e.Detail, e.Search}]
+	return p.add(SharedBucket(e.Bucket), e.Group, &Permit{Search: e.Search, Coordinator: e.Detail, CountedBy: owner, Late: late})
+}
+
+// answered ends a search's wait for a shared permit. If it got no response, the owner may have granted one nevertheless.
+func (p *permits) answered(e *history.Event) {
+	delete(p.waiting, requester{e.Node, e.Search})
+	b := p.buckets[SharedBucket(e.Bucket)]
+	if b == nil || e.Detail != wlm.SharedSilent {
+		return
+	}
+	for _, one := range b.Permits {
+		if one.Search == e.Search && one.Coordinator == e.Node && !one.Outlived {
+			one.Late, b.Changed = true, p.now
+		}
+	}
+}
+
 // released frees a search's local permit. A shared one stays until its owner has received the release.
 func (p *permits) released(coordinator *Process, e *history.Event) (released *Permit) {
 	isOwn := func(one *Permit) bool { return one.Search == e.Search && one.Coordinator == e.Node }
@@ -176,6 +203,7 @@ func (p *permits) returned(owner *Process, e *history.Event) *Permit {
 
 // processEnded forgets the permits that a process has counted. Other owners still count those of its searches.
 func (p *permits) processEnded(ended *Process) {
+	maps.DeleteFunc(p.waiting, func(r requester, _ bool) bool { return r.coordinator == ended.Node })
 	for _, b := range p.buckets {
 		before := len(b.Permits)
 		b.Permits = slices.DeleteFunc(b.Permits, func(one *Permit) bool { return one.CountedBy == ended })

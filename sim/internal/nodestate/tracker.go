@@ -146,12 +146,17 @@ func (t *Tracker) reach(p *Process, e *history.Event) *Permit {
 		p.counters[e.Group] = &Counters{Exist: !p.Counters(e.Group).Exist, ExistChanged: t.now, ThrottledChanged: t.now}
 	case probe.Counted:
 		t.count(p.counters[e.Detail], e)
-	case probe.AcquireBegin, probe.SharedAsk:
+	case probe.AcquireBegin:
 		t.limits.sawRequest(e)
+	case probe.SharedAsk:
+		t.limits.sawRequest(e)
+		t.permits.waiting[requester{e.Node, e.Search}] = true
+	case probe.SharedAnswered:
+		t.permits.answered(e)
 	case probe.Acquired:
 		return t.permits.add(p.Bucket(e.Bucket), e.Group, &Permit{Search: e.Search, Coordinator: e.Node, CountedBy: p})
 	case probe.SharedGrant:
-		return t.permits.add(SharedBucket(e.Bucket), e.Group, &Permit{Search: e.Search, Coordinator: e.Detail, CountedBy: p})
+		return t.permits.granted(p, e)
 	case probe.Released:
 		return t.permits.released(p, e)
 	case probe.SharedReturn:

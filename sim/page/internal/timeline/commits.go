@@ -17,7 +17,7 @@ import (
 type commits struct {
 	result *result.Result
 	all    map[stateID]commit
-	// deliveries has a message from the leader for the first time that another node receives each state.
+	// deliveries has a message from the leader for the first time that another running node receives each state.
 	deliveries []*Message
 }
 
@@ -36,6 +36,7 @@ type commit struct {
 // applierLog is what a history has shown so far of one node's cluster states.
 type applierLog struct {
 	proposed, received *history.Event // the latest of each kind, or nil
+	started            time.Duration  // A node that starts after a commit may get the state from a later leader, or from its disk.
 	newest             uint64         // the newest version that it has received, in any of its lives
 	// backlog is the end of the latest state that took its applier some time, or nil. The next one may have waited.
 	backlog *history.Event
@@ -57,11 +58,13 @@ func findCommits(r *result.Result, events []history.Event, narrator *narration.N
 			continue
 		}
 		if appliers[e.Node] == nil {
-			appliers[e.Node] = &applierLog{}
+			appliers[e.Node] = &applierLog{started: e.At}
 		}
 		switch a := appliers[e.Node]; {
 		case e.Kind == history.ReplicaEvent && e.Detail == rarepath.Elected:
 			leaders[remoteOf(r, e.Node)] = e.Node
+		case e.Kind == history.NodeStarted:
+			a.started = e.At
 		case e.Kind == string(probe.ClusterProposed):
 			a.proposed = e
 		case e.Kind == string(probe.ApplierNotified) && a.received != nil && e.At-a.received.At >= time.Millisecond:
@@ -81,7 +84,7 @@ func (cs *commits) receive(e *history.Event, a *applierLog, leaders map[string]s
 		c = commit{leader: leader, at: e.At, exact: e.Node == leader && a.receivesAtOnce(e)}
 		cs.all[id] = c
 	}
-	if e.Version > a.newest && c.leader != "" && c.leader != e.Node {
+	if e.Version > a.newest && a.started <= c.at && c.leader != "" && c.leader != e.Node {
 		cs.deliver(c, e)
 	}
 	a.received, a.newest = e, max(a.newest, e.Version)
@@ -93,7 +96,7 @@ func (cs *commits) deliver(c commit, received *history.Event) {
 		cs.deliveries = cs.deliveries[:last]
 	}
 	note := "state v" + strconv.FormatUint(received.Version, 10)
-	cs.deliveries = append(cs.deliveries, &Message{From: c.leader, To: received.Node, Sent: c.at, At: received.At, Note: note})
+	cs.deliveries = append(cs.deliveries, &Message{From: c.leader, To: received.Node, Sent: c.at, At: received.At, Version: received.Version, Note: note})
 }
 
 // describeDelay returns what follows "publishes state v7", such as ", 8 s after m1 committed it".

@@ -15,13 +15,14 @@ import (
 // Message is a message between two nodes.
 type Message struct {
 	// Client is the place in [Run.Clients], from 1, of the message's search. It is 0 for a cluster state.
-	Client int           `json:"client,omitempty"`
-	From   string        `json:"from"`
-	To     string        `json:"to"`
-	Sent   time.Duration `json:"sent"`
-	At     time.Duration `json:"at"` // when it arrived, unless Fate is set
-	Fate   fate          `json:"fate,omitempty"`
-	Note   string        `json:"note,omitempty"` // stands in place of the time that the message took
+	Client  int           `json:"client,omitempty"`
+	From    string        `json:"from"`
+	To      string        `json:"to"`
+	Sent    time.Duration `json:"sent"`
+	At      time.Duration `json:"at"`                // when it arrived, unless Fate is set
+	Version uint64        `json:"version,omitempty"` // of a cluster state
+	Fate    fate          `json:"fate,omitempty"`
+	Note    string        `json:"note,omitempty"` // stands in place of the time that the message took
 	// CarriesName is set if the message has the name of a user or role, by a known bug.
 	CarriesName bool `json:"carries_name,omitempty"`
 }

@@ -136,7 +136,9 @@ func holdersOf(b *nodestate.Bucket, since nodestate.Moment) Holders {
 	h := Holders{Names: make([]string, named), More: len(b.Permits) - named, Changed: b.Changed > since}
 	for i, permit := range b.Permits[:named] {
 		h.Names[i] = permit.Search
-		if permit.Outlived {
+		if permit.Late {
+			h.Names[i] += " (granted too late)"
+		} else if permit.Outlived {
 			h.Names[i] += " (ended)"
 		}
 	}

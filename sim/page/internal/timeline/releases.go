@@ -105,6 +105,8 @@ func (rs *releases) describeReturn(i int) string {
 		return ""
 	case rs.isLost(rs.narrator.Permit(i)):
 		return fmt.Sprintf("reclaims the shared permit of search %q, whose release was lost", e.Search)
+	case rs.narrator.Permit(i) != nil && rs.narrator.Permit(i).Late:
+		return fmt.Sprintf("frees a shared permit that it granted too late for search %q", e.Search)
 	default:
 		return fmt.Sprintf("frees the shared permit of search %q", e.Search)
 	}

@@ -32,6 +32,7 @@ type RunRow struct {
 	// Node is set if the row belongs into the lane of that node, instead of the lane of its client.
 	Node     string   `json:"node,omitempty"`
 	Interest interest `json:"interest,omitempty"`
+	Version  uint64   `json:"version,omitempty"` // the cluster state that the row publishes
 	// Kills has the places in [Run.Clients] of the searches that end because this row's node goes down.
 	Kills []int `json:"kills,omitempty"`
 
@@ -115,7 +116,9 @@ func (b *run) rows() (rows []*RunRow) {
 		killed := begun.observe(e, c)
 		said := b.clause(i)
 		actor := b.actorOf(i)
-		continues := row != nil && row.At == e.At && row.actor() == actor && !b.beginsRow(i, row)
+		// In a live run, a detail such as the counting of a 429 comes some microseconds after its row.
+		simultaneous := row != nil && (row.At == e.At || said.words == "" && !b.lasts(row.first, i))
+		continues := simultaneous && row.actor() == actor && !b.beginsRow(i, row)
 		if !continues && said.words == "" {
 			continue
 		}
@@ -131,6 +134,7 @@ func (b *run) rows() (rows []*RunRow) {
 				said.words += earlier.String()
 			}
 			earlier.add(e.Version)
+			row.Version = e.Version
 		}
 		b.add(row, i, said)
 		row.Kills = append(row.Kills, killed...)

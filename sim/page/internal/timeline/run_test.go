@@ -218,6 +218,19 @@ steps:
 			want: []string{`^b is throttled: the shared bucket is full.*\[a\] shared limit 1$`, `^b acquires a shared permit`}, never: `did not respond|^!`,
 		},
 		{
+			name: "a late grant", scenario: `cluster: {managers: 1, data: 1}
+groups: {g: {shared_limit: 1}}
+steps:
+  - {at: 1s, delay: wlm.shared_grant, node: d1, for: 2s}
+  - {at: 1500ms, search: a, group: g, via: m1}
+  - {at: 4s, search: b, group: g, via: m1, takes: 2s}
+  - {at: 5s, crash: m1, for: 1s}`,
+			want: []string{
+				`^a is throttled.*did not respond.*\[a \(granted too late\)\]`, `^d1 frees a shared permit that it granted too late`,
+				`^b gets no response \| m1 is down.*\[b \(ended\)\] shared limit unknown$`,
+			},
+		},
+		{
 			name: "a name in the key of a shared bucket", scenario: small + `groups: {g: {shared_limit: 1, by: username}}
 steps: [{at: 1s, search: a, group: g, user: al, via: m1}]`,
 			want: []string{`^!a \(al\) requests a shared permit from d\d, in a message that carries the user name "al"`, `^message m1>d\d fate= name=true`},
