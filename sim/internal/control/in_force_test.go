@@ -198,6 +198,20 @@ func TestGroupsSayWhatEachNodeHasInForce(t *testing.T) {
 	}
 }
 
+func TestDeletedGroupThatANodeStillHasIsNotCalledUnknown(t *testing.T) {
+	withScripted(t, func(t *testing.T, c *scripted) {
+		c.publish(setGroups(limited("id1", 2)), "m1", "m2", "m3")
+		name := c.status().Groups[0].Name
+		c.publish(setGroups(), "m1", "m2")
+		_, err := c.status().Group(name)
+		require.ErrorContains(t, err, "was deleted")
+
+		c.publish(setGroups(), "m3")
+		_, err = c.status().Group(name)
+		require.ErrorContains(t, err, "no running node has a group")
+	})
+}
+
 func TestLogNamesOnlyNodesThatStayOutdated(t *testing.T) {
 	withScripted(t, func(t *testing.T, c *scripted) {
 		c.publish(setGroups(limited("a", 2)), "m1")
