@@ -37,11 +37,23 @@ func TestLeftoverInjectedFailureIsShownAlsoAfterARestart(t *testing.T) {
 	c.awaitLogged(note)
 	require.Contains(t, c.printed("heal"), note)
 	require.Contains(t, c.printed("status"), "send DELETE /_wlmsim/throttle")
-	require.Contains(t, c.printed("burst --takes 1ms"), "10 throttled")
+	code, out, errs := c.try("burst --takes 1ms")
+	require.Zero(t, code, errs)
+	require.Contains(t, out, "10 throttled")
+	require.Contains(t, errs, note)
 
 	c.write(http.MethodDelete, "/_wlmsim/throttle", "")
 	c.awaitLogged(`the injected failure of kind "throttle" has ended`)
 	require.NotContains(t, c.printed("status")+c.printed("heal"), "injected")
+}
+
+func TestBurstWarnsOfAnInjectedFailureThatItUsesUp(t *testing.T) {
+	t.Parallel()
+	c := startControlled(t, "--nodes", "1", stableLeader)
+	c.write(http.MethodPut, "/_wlmsim/throttle", `{"next": 3}`)
+	_, out, errs := c.try("burst --takes 1ms")
+	require.Contains(t, out, "3 throttled")
+	require.Contains(t, errs, "It ends after it has affected 3 more searches")
 }
 
 func TestLogHasEachChangeOfAModeHoweverBrief(t *testing.T) {
