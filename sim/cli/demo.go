@@ -22,11 +22,12 @@ Next, replay the registration lag step by step:
 func newDemo(s streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "demo",
-		Short: "Demonstrate a limit, the registration lag and four known bugs",
-		Long: `Start three live nodes on free ports, limit each user to 10 concurrent searches per node,
-and send 25 searches as alice and 5 as bob. Then hold a node in the registration lag, and
-replay the four bugs of the throttle's pull request, before and after its review. The exit
-code is 1 if any observed value is wrong. It takes about ten seconds and leaves no files.`,
+		Short: "Show a limit throttling searches, and four known bugs",
+		Long: `See what wlmsim does, in about ten seconds. The demo starts three nodes on this machine, and shows
+a per-user limit throttling searches. It then replays four bugs that reviewers found in the pull request
+that added throttling to OpenSearch. It leaves no files behind.`,
+		Example:     `  wlmsim demo`,
+		Annotations: map[string]string{detailsKey: demoDetails},
 		RunE: func(c *cobra.Command, _ []string) error {
 			err := runDemo(c.Context(), s)
 			if c.Context().Err() != nil {

@@ -38,10 +38,13 @@ func newExamples(s streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "examples [DIR]",
 		Short: "List the built-in example scenarios, or write them to a directory",
-		Long: `List the built-in example scenarios with their descriptions. With DIR, write them to that
-directory instead. Existing files are never overwritten; any that differ are listed.
-The help pages and the manual assume that DIR is "scenarios".`,
-		Example: `  wlmsim examples | grep lag
+		Long: `List the example scenarios that are built into wlmsim, with their descriptions. With DIR, write
+them to that directory instead. An existing file is never overwritten. If it differs from the built-in
+example, wlmsim says so.`,
+		Example: `  # List the examples that mention a lag
+  wlmsim examples | grep lag
+
+  # Write the examples to ./scenarios, where the help pages and the manual expect them
   wlmsim examples scenarios`,
 		Args: atMostOne("directory"),
 		RunE: func(_ *cobra.Command, args []string) error {

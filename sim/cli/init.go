@@ -16,8 +16,11 @@ func newInit(s streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "init [FILE]",
 		Short: "Create a minimal scenario in which a search is throttled",
-		Long: "Write a short, commented scenario to FILE (default scenario.yaml), which must not already exist.\n" +
-			"See `wlmsim help scenario` for the file format.",
+		Long: `Write a short, commented scenario that you can run and then edit. A scenario is a YAML file that
+describes a cluster, its searches and the results that you expect. FILE defaults to scenario.yaml, and
+must not exist yet. For the file format, see wlmsim help scenario.`,
+		Example: `  wlmsim init limits.yaml
+  wlmsim run limits.yaml`,
 		Args: atMostOne("file"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			path := "scenario.yaml"

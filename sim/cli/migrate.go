@@ -14,8 +14,9 @@ func newMigrate(s streams) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "migrate FILE",
 		Short: "Convert a scenario file to the current format",
-		Long: `Print a scenario file in the current format, without its comments. The file itself is
-not modified. Files with version: 1 still run as they are; migrate one only to use newer keys.`,
+		Long: `Print an old scenario file in the current format. The output omits the file's comments, and the
+file itself is not modified. A file with "version: 1" still runs as it is, so you need to migrate it only
+to use newer keys.`,
 		Example: `  wlmsim migrate old.yaml > new.yaml`,
 		Args:    atLeastOne("scenario file"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -23,7 +24,7 @@ not modified. Files with version: 1 still run as they are; migrate one only to u
 			return migrate(s, args, exploration)
 		},
 	}
-	c.Flags().BoolVar(&exploration, "explore", false, "print the explore: block of a file that also has steps or load")
+	c.Flags().BoolVar(&exploration, "explore", false, "print only the file's \"explore:\" block, as a scenario. The current format needs a separate file for that block if the old file also has steps or load")
 	return c
 }
 

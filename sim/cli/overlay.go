@@ -13,14 +13,12 @@ func newOverlay(s streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "overlay [DIR]",
 		Short: "Write the Go build overlay for your tests, and print its path",
-		Long: `Write patched copies of a few Go toolchain source files to DIR (default bin/_overlay) and
-print the path of the overlay file. Package interleave needs it to explore your Go code. With
--tags exact, it also makes a seed determine the entire schedule of a simtest run.
-The exit code is 3 if the installed Go version is not supported. If only interleave does not
-support it, there is a warning, and the overlay still gives exact seeds.
-
-  go test -overlay "$(wlmsim overlay)" -tags exact ./...`,
-		Args: atMostOne("directory"),
+		Long: `Prepare a build overlay for Go tests that use wlmsim's packages, and print its path for go test
+-overlay. The overlay replaces a few source files of the Go toolchain with patched copies, so that
+wlmsim can control the order of goroutines. The copies are written to DIR, by default bin/_overlay.`,
+		Example:     `  go test -overlay "$(wlmsim overlay)" -tags exact ./...`,
+		Annotations: map[string]string{detailsKey: overlayDetails},
+		Args:        atMostOne("directory"),
 		RunE: func(c *cobra.Command, args []string) error {
 			dir := "bin/_overlay"
 			if len(args) == 1 {

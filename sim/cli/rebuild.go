@@ -18,14 +18,14 @@ import (
 func newRebuild(s streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "rebuild [CLONE]",
-		Short: "Replace this binary with the deterministic build, whose seeds replay exactly",
-		Long: `Recompile wlmsim with the runtime overlay that makes seeds exact, and replace this binary with
-the result. Only a binary from plain "go install ./cmd/wlmsim" needs this: make install applies the
-overlay itself. It requires Go and takes a few minutes. If the build fails, the binary is unchanged.
-
-CLONE is the source directory. It defaults to the clone this binary was built from, in its
-current state, or else to the same module version, which Go downloads if necessary.`,
-		Args: atMostOne("directory"),
+		Short: "Recompile this binary so that the same seed always gives the same run",
+		Long: `Recompile wlmsim so that the same seed always gives exactly the same run, and replace this binary
+with the result. You need this only if you installed wlmsim with "go install ./cmd/wlmsim". A binary
+from "make install" is already deterministic.`,
+		Example: `  wlmsim rebuild                # use the source that this binary was built from
+  wlmsim rebuild ~/src/wlmsim   # use the source in another clone`,
+		Annotations: map[string]string{detailsKey: rebuildDetails},
+		Args:        atMostOne("directory"),
 		RunE: func(c *cobra.Command, args []string) error {
 			source, err := sourceToRebuild(c.Context(), args)
 			if err == nil {

@@ -13,7 +13,12 @@ import (
 func newSteps(s streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "steps",
-		Short: "List scenario steps, faults, named steps and invariants, with examples",
+		Short: "List what a scenario can do, and the rules that every run checks",
+		Long: `List the requests, faults and checks that you can write under "steps:" in a scenario, each with an
+example. The list continues with the named steps, which are points in a node's code at which a scenario
+can make the node wait. It ends with the invariants, which are rules that every run checks.`,
+		Example: `  wlmsim steps                # list everything
+  wlmsim steps | grep crash   # find out how to crash a node`,
 		RunE: func(*cobra.Command, []string) error {
 			w := &strings.Builder{}
 			catalog := scenario.Catalog()

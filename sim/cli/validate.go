@@ -16,11 +16,14 @@ func newValidate(s streams) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "validate PATH...",
 		Short: "Check scenario files without running them",
-		Long: `Check scenario files without running them. Every validation error goes to standard error as
-file:line:col: message, followed by the offending line. Valid files are listed on standard
-output. Directories are searched recursively for .yaml and .yml files.`,
-		Example: `  wlmsim examples scenarios
+		Long: `Check scenario files without running them. Valid files are listed on standard output. Each error
+goes to standard error as "file:line:column: message", followed by the offending line. If PATH is a
+directory, it is searched recursively for .yaml and .yml files.`,
+		Example: `  # Write the built-in examples to ./scenarios, and check them all
+  wlmsim examples scenarios
   wlmsim validate scenarios
+
+  # Check that a file is still valid with one value changed
   wlmsim validate scenarios/throttle/each-user-has-a-bucket.yaml --set seed=8`,
 		Args: atLeastOne("scenario file or directory"),
 		RunE: func(c *cobra.Command, args []string) error {

@@ -54,8 +54,10 @@ func commitOf(info *debug.BuildInfo) string {
 
 func newVersion(s streams) *cobra.Command {
 	return &cobra.Command{
-		Use:   "version",
-		Short: "Print the version and commit (same as --version)",
+		Use:     "version",
+		Short:   "Print the version and commit (same as --version)",
+		Long:    `Print the version of wlmsim, and the commit that it was built from. The flag --version does the same.`,
+		Example: `  wlmsim version`,
 		RunE: func(c *cobra.Command, _ []string) error {
 			_, err := fmt.Fprintln(s.out, c.Root().Version)
 			return err
