@@ -153,7 +153,7 @@ func TestPrincipalStays(t *testing.T) {
 	testAll(t, scenario.PrincipalStays, []testCase{
 		{name: "no name found", facts: &check.Facts{Wire: &check.Wire{}}, want: check.Passed},
 		{name: "names found", facts: &check.Facts{Wire: &check.Wire{Sightings: 2, First: "m1 -> d1"}}, want: check.Failed,
-			message: "a user or role name left its node: m1 -> d1 (2 in total)"},
+			message: "a user or role name left its node: m1 -> d1 (sightings of any user or role name: 2)"},
 		{name: "no search for names", want: check.NotChecked, message: "no search with a user or role sent a request to another node"},
 	})
 }

@@ -88,7 +88,7 @@ explore: {actors: {a: [{search: a, group: g}], cut: [{link: [m1, d1], loss: 1, i
 func TestHeadlineSaysNoTimeoutsOnlyIfThereAreNone(t *testing.T) {
 	const one, three = "{managers: 1, data: 1}", "{managers: 3, data: 1}"
 	rows := []struct{ name, cluster, keys, want string }{
-		{"searches and an update", three, "actors: {a: [{search: a, group: g}], b: [{put_group: h}, {search: b, takes: 2s}]}", "no timeouts"},
+		{"searches and an update", three, "actors: {a: [{search: a, group: g}], b: [{put_group: h}, {search: b, takes: 2s}]}", "timeouts not explored"},
 		{"an election", three, "actors: {a: [{search: a, group: g}], cut: [{link: [m2, m3], loss: 1}]}", "some timeouts"},
 		{"a partition without an end", one, "actors: {a: [{link: [m1, d1], loss: 1}, {search: a, group: g}]}", "some timeouts"},
 		{"a search's own timeout", one, "actors: {a: [{search: a, takes: 2s, timeout: 1s}]}", "some timeouts"},

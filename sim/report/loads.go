@@ -123,14 +123,14 @@ func hasOneExplainedCause(r *result.Result) bool {
 func causeLines(load string, runs []result.Searches, explained bool) (lines []string) {
 	counts := outcome.Of(runs...)
 	if !explained && counts.Causes() != (result.Causes{}) {
-		line := "429s of " + load + ": " + counts.ListCauses()
+		line := fmt.Sprintf("429s of load %q: %s", load, counts.ListCauses())
 		if counts.Retried429 > 0 { // Only the last attempt of a search has a cause.
 			line += fmt.Sprintf(", and %d retried", counts.Retried429)
 		}
 		lines = append(lines, line)
 	}
 	if causes := counts.ListErrors(); causes != "" {
-		lines = append(lines, "errors of "+load+": "+causes+slowestError(runs))
+		lines = append(lines, fmt.Sprintf("errors of load %q: %s%s", load, causes, slowestError(runs)))
 	}
 	return lines
 }

@@ -18,7 +18,7 @@ func TestFailedRunShowsItsSteps(t *testing.T) {
 		fail  func(simtest.TB, *simtest.Cluster)
 		first string
 	}{
-		{"Expect", func(_ simtest.TB, c *simtest.Cluster) { c.Expect("1 == 2") }, "200 after 2s; permit 1 of 1 in g"},
+		{"Expect", func(_ simtest.TB, c *simtest.Cluster) { c.Expect("1 == 2") }, `200 after 2s; permit 1 of 1 in group "g"`},
 		{"FailNow", func(t simtest.TB, _ *simtest.Cluster) { t.FailNow() }, "no response yet"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -38,7 +38,7 @@ func TestFailedRunShowsItsSteps(t *testing.T) {
 			out := r.end()
 			require.Regexp(t, `0s +hold applier.published on d1\n`, out)
 			require.Regexp(t, `0s +search eu/first via m1 +`+test.first, out)
-			require.Regexp(t, `1s +search second via m1 +429 node limit; eu/first held the permit`, out)
+			require.Regexp(t, `1s +search second via m1 +429 node limit[;\s]+search "eu/first" held the permit`, out)
 		})
 	}
 }

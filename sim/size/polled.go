@@ -190,14 +190,14 @@ func percentRoundedDown(fraction float64) string {
 	return result.Percent(step * math.Floor(fraction/step+epsilon))
 }
 
-// describePollDoubt returns the headline's clause for a limit from polls that may lack some searches. It
+// describePollDoubt returns the headline's second sentence for a limit from polls that may lack some searches. It
 // says "may be higher" instead of "probably", because polls overstate concurrency, which may well make up
 // for the searches that they lack.
 func (e *explanation) describePollDoubt() string {
 	var causes []string
-	doubt := "the true limit may be higher"
+	doubt := "limit that you really need may be higher"
 	if gaps := e.q.distortion(scenario.LogPollGaps); gaps.Time > 0 && !e.negligible(gaps) {
-		causes = append(causes, fmt.Sprintf("polls of at least one node stalled for %v", gaps.Time))
+		causes = append(causes, fmt.Sprintf("The polls of at least one node stalled for %v", gaps.Time))
 	}
 	if _, sawFew := e.describePollCoverage(); sawFew {
 		doubt += " or much lower"
@@ -206,9 +206,9 @@ func (e *explanation) describePollDoubt() string {
 		}
 	}
 	if causes == nil {
-		return doubt
+		return "The " + doubt
 	}
-	return joinWords(causes, "and") + ", so " + doubt
+	return joinWords(causes, "and") + ", so the " + doubt
 }
 
 // describePollCoverage returns a clause on how many of the sized groups' searches the polls saw, or "" if

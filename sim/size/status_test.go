@@ -27,7 +27,7 @@ func TestAnswerIsTheSameHoweverALogSpellsA429(t *testing.T) {
 		return answer(t, importFiles(t, log.String()), goal("orders.throttled < 2%")).Sizing
 	}
 	plain := sizeLog(`"response_code":%d`)
-	require.Contains(t, plain.Answer[0], "the true limit is probably higher")
+	require.Contains(t, plain.Answer[0], "you really need is probably higher")
 	for _, format := range []string{
 		`"response_code":%d.0`, `"DownstreamStatus":%d`, `"http":{"response":{"status_code":%d}}`, `"lb_status":"%d"`,
 	} {

@@ -30,7 +30,7 @@ func requireLowerBound(t *testing.T, s *result.Sizing) {
 	t.Helper()
 	text := strings.Join(s.Answer, "\n")
 	require.Equal(t, "lower_bound", s.Kind, text)
-	require.Contains(t, s.Answer[0], "the true limit may be higher")
+	require.Contains(t, s.Answer[0], "you really need may be higher")
 	require.Equal(t, 1, strings.Count(text, "got a 502 or 503"), text)
 	require.Contains(t, text, "so the limit is a lower bound")
 	require.NotContains(t, text, "Warning")

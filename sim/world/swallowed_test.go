@@ -40,6 +40,6 @@ func TestReal429sStayBesideSwallowedOnes(t *testing.T) {
 	cause := r.Timeline.Explanations[0]
 	require.Equal(t, 2, cause.Throttled)
 	require.InDelta(t, 1.2, *cause.First, 0.01)
-	require.Contains(t, cause.Description, "g reached its limit on d2. api held the only permit")
+	require.Contains(t, cause.Description, `Group "g" reached its limit on d2. Load "api" held the only permit`)
 	require.Contains(t, r.Notes, result.Warning{Message: swallowedNote})
 }

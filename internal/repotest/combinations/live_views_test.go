@@ -83,7 +83,7 @@ func (c *upProcess) checkLoad(t *testing.T) {
 	require.Equal(t, overNodeLimit("d1", 10, 3), status.node("d1"))
 	text := c.ctl(t, "status")
 	require.Contains(t, text, "load web, as its clients saw them: "+want.text())
-	require.Contains(t, text, "attempts that d1 saw: "+want.text())
+	require.Contains(t, text, "searches sent to d1, including retries: "+want.text())
 	c.awaitLog(t, "(429s: 3 node limit)")
 	require.NotContains(t, c.log(t), "unknown")
 }
@@ -120,7 +120,7 @@ func (c *upProcess) checkBursts(t *testing.T) {
 		}
 		require.Equal(t, total, c.status(t).node("m1"))
 	}
-	require.Contains(t, c.ctl(t, "status"), "attempts that m1 saw: "+total.text())
+	require.Contains(t, c.ctl(t, "status"), "searches sent to m1, including retries: "+total.text())
 }
 
 func (c *upProcess) checkNotes(t *testing.T) {

@@ -226,7 +226,7 @@ test('the start of a load is marked like a fault', async (t) => {
 
 test('a long hang is explained, and its latency chart has readable labels and a gap', async (t) => {
   const page = await open(t, 'hang');
-  assert.match(await page.innerText('#holders'), /1\.\d+ to 13(\.\d+)? s\s+\d+\s+After d1 paused: shop reached its limit on c1\. checkout held all 4 permits, waiting for d1 \(paused\)/);
+  assert.match(await page.innerText('#holders'), /1\.\d+ to 13(\.\d+)? s\s+\d+\s+After d1 paused: Group "shop" reached its limit on c1\. Load "checkout" held all 4 permits, waiting for d1 \(paused\)/);
   const canvas = page.locator('figure', { hasText: 'latency of served searches' }).locator('canvas');
   await canvas.waitFor();
   // A line is the only blue in the chart. Nothing was served in the middle of the run.

@@ -329,8 +329,8 @@ func TestWatchLogsALoadOnlyWhenItsOutcomesChange(t *testing.T) {
 			tally.Add(outcome.Served, 1, 7*time.Millisecond)
 			time.Sleep(time.Second)
 		}
-		for _, want := range []string{"served; .* 1 served", `served, errors; .* 6 served, .* 1 error$`, "served; .* 2 errors"} {
-			require.Regexp(t, "^load l in the last 10s: "+want, <-lines)
+		for _, want := range []string{`served\. .* 1 served`, `served, errors\. .* 6 served, .* 1 error$`, `served\. .* 2 errors`} {
+			require.Regexp(t, `^load "l": outcomes in the last 10s: `+want, <-lines)
 		}
 		require.Empty(t, lines)
 

@@ -190,7 +190,7 @@ func (t *Tracker) explainPoolsLocked(periods []result.Period) (list []result.Exp
 	return list
 }
 
-// describe returns sentences such as "d1's search pool was full. backfill had all of the threads."
+// describe returns sentences such as `d1's search pool was full. Load "backfill" had all of the threads.`
 func (p *poolTally) describe(why poolCause) string {
 	nodes := mainNodes(p.harmed)
 	full := listNodes(nodes) + "'s search pool was full"
@@ -213,10 +213,10 @@ func (p *poolTally) describeThreads(holder string) string {
 	}
 	share := ratio(p.threads[holder], p.threads.total())
 	if quantity(share) != "some" {
-		return hadThreads(holder, share) + "."
+		return capitalized(hadThreads(holder, share)) + "."
 	}
 	others := slices.DeleteFunc(p.threads.ranked(), func(name string) bool { return name == holder })
-	return hadThreads(holder, share) + ", and " + listNames(others) + " the rest."
+	return capitalized(hadThreads(holder, share)) + ", and " + listHolders(others) + " the rest."
 }
 
 // describeHarm says what the pools have caused besides 429s, or returns "".

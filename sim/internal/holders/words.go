@@ -49,11 +49,27 @@ func paragraph(sentences ...string) string {
 	return strings.Join(slices.DeleteFunc(sentences, func(s string) bool { return s == "" }), " ")
 }
 
-func possessive(name string) string {
-	if strings.HasSuffix(name, "s") {
-		return name + "'"
+// capitalized returns a text that begins with one of our own words, as the start of a sentence.
+func capitalized(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
+
+// label returns a holder's kind and name, such as `load "burst"` or `search "first"`.
+func label(holder string) string {
+	if holder == OtherHolder {
+		return holder
 	}
-	return name + "'s"
+	if id, isStep := strings.CutPrefix(holder, StepPrefix); isStep {
+		return "search " + strconv.Quote(id)
+	}
+	return "load " + strconv.Quote(holder)
+}
+
+// listHolders is like [listNames] for the labels of some holders.
+func listHolders(holders []string) string {
+	labels := make([]string, len(holders))
+	for i, holder := range holders {
+		labels[i] = label(holder)
+	}
+	return listNames(labels)
 }
 
 // listNames returns a text such as "a, b and c", or "a, b, c and 5 others".

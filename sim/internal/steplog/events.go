@@ -1,6 +1,7 @@
 package steplog
 
 import (
+	"strconv"
 	"strings"
 
 	"github.com/wlmsim/wlmsim/cluster"
@@ -72,7 +73,7 @@ func (l *Log) senderLocked(name string) *step {
 // holderLocked returns what a row calls a search that holds a permit.
 func (l *Log) holderLocked(name string) string {
 	if s := l.senderLocked(name); s != nil {
-		return s.action.Search.ID
+		return "search " + strconv.Quote(s.action.Search.ID)
 	}
 	return "another client"
 }

@@ -128,7 +128,7 @@ func (f *faults) describe(repeated, unfinished bool) string {
 	case f.active > 0:
 		text = "until the end"
 	case repeated:
-		text = "the last " + text
+		text = "the last repetition lasted " + text
 	}
 	if f.leftOut != nil {
 		text = join(text, "not on "+safetext.List(f.leftOut, maxNames))

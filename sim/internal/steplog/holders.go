@@ -92,7 +92,7 @@ func fullBucket(all []sighting, limit int) []sighting {
 	return nil
 }
 
-// describe returns a clause such as "a, b held both permits", or "" if no holder is known.
+// describe returns a clause such as `search "a", search "b" held both permits`, or "" if no holder is known.
 func (h *holders) describe(held []sighting, limit int, noun string) string {
 	names := make([]string, 0, len(held))
 	for _, one := range held {

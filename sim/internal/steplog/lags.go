@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
@@ -114,12 +115,12 @@ func (l *lag) describe() string {
 		if groups[period] == nil {
 			periods = append(periods, period)
 		}
-		groups[period] = append(groups[period], id)
+		groups[period] = append(groups[period], strconv.Quote(id))
 	}
 	for _, period := range periods[:min(len(periods), maxNames)] {
-		format := "group %s has no counters %s"
+		format := "group %s has no stats counters %s"
 		if len(groups[period]) > 1 {
-			format = "groups %s have no counters %s"
+			format = "groups %s have no stats counters %s"
 		}
 		clauses = append(clauses, fmt.Sprintf(format, safetext.List(groups[period], maxNames), period))
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
-	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/nodestate"
 	"github.com/wlmsim/wlmsim/wlm"
@@ -130,7 +129,9 @@ func (s *search) describe(r *repetition) {
 	r.facts = join(clauses...)
 }
 
-func (a *admission) describeBucket() string { return fmt.Sprintf("of %d in %s", a.limit, a.group) }
+func (a *admission) describeBucket() string {
+	return fmt.Sprintf("of %d in group %q", a.limit, a.group)
+}
 
 // whyNoPermit returns the clauses for a search that has acquired no permit.
 func (a *admission) whyNoPermit(s *search) []string {
@@ -144,13 +145,13 @@ func (a *admission) whyNoPermit(s *search) []string {
 	case a.throttled:
 		return []string{join(a.holders...), a.miscounted}
 	case a.monitored:
-		return []string{"no permit: " + a.group + " only monitors", join(a.holders...)}
+		return []string{fmt.Sprintf("no permit: group %q only monitors", a.group), join(a.holders...)}
 	case !served: // It may have failed before it reached the throttle.
 		return nil
 	case a.limited:
-		return []string{"no permit: limit of " + a.group + " not applied"}
+		return []string{fmt.Sprintf("no permit: limit of group %q not applied", a.group)}
 	case ungrouped && named != "" && named != cluster.DefaultGroupID:
-		clause := a.node + " did not know group " + safetext.Name(named)
+		clause := fmt.Sprintf("%s did not know group %q", a.node, named)
 		if s.groupWasPut {
 			clause += " yet"
 		}
@@ -158,7 +159,7 @@ func (a *admission) whyNoPermit(s *search) []string {
 	case ungrouped:
 		return []string{"no group"}
 	}
-	return []string{"no limit in " + a.group}
+	return []string{fmt.Sprintf("group %q has no limit", a.group)}
 }
 
 // describePart returns the clauses for a nested or remote search that was throttled or held a permit.
@@ -171,7 +172,7 @@ func (a *admission) describePart() string {
 	case a.throttled:
 		return join("throttled "+where, join(a.holders...), a.miscounted)
 	case a.permit != "":
-		return fmt.Sprintf("%s of %s %s", a.permit, a.group, where)
+		return fmt.Sprintf("%s of group %q %s", a.permit, a.group, where)
 	}
 	return ""
 }

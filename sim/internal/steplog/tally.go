@@ -24,7 +24,7 @@ type resultKey struct {
 	status           string // such as "429 node limit"
 	noResponseReason string
 	node             string // that received a request for the leader
-	permit, bucket   string // the words around the permit's number, such as "permit" and "of 2 in g"
+	permit, bucket   string // the words around the permit's number, such as `permit` and `of 2 in group "g"`
 	facts            string // further clauses
 }
 
