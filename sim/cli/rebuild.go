@@ -19,9 +19,10 @@ func newRebuild(s streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "rebuild [CLONE]",
 		Short: "Recompile this binary so that the same seed always gives the same run",
-		Long: `Recompile wlmsim so that the same seed always gives exactly the same run, and replace this binary
-with the result. You need this only if you installed wlmsim with "go install ./cmd/wlmsim". A binary
-from "make install" is already deterministic.`,
+		Long: `Recompile wlmsim so that the same seed always gives exactly the same run, and replace this
+binary with the result. You need this only if you installed wlmsim with "go install ./cmd/wlmsim". A
+binary from "make install" is already deterministic, unless make reported that it could not patch your
+version of Go.`,
 		Example: `  wlmsim rebuild                # use the source that this binary was built from
   wlmsim rebuild ~/src/wlmsim   # use the source in another clone`,
 		Annotations: map[string]string{detailsKey: rebuildDetails},
