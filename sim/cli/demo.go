@@ -25,7 +25,7 @@ func newDemo(s streams) *cobra.Command {
 		Short: "Show a limit throttling searches, and four known bugs",
 		Long: `See what wlmsim does, in about ten seconds. The demo starts three nodes on this machine, and shows
 a per-user limit throttling searches. It then replays four bugs that reviewers found in the pull request
-that added throttling to OpenSearch. It leaves no files behind.`,
+that added throttling to OpenSearch. The demo leaves no files behind.`,
 		Example:     `  wlmsim demo`,
 		Annotations: map[string]string{detailsKey: demoDetails},
 		RunE: func(c *cobra.Command, _ []string) error {

@@ -39,8 +39,8 @@ func newExamples(s streams) *cobra.Command {
 		Use:   "examples [DIR]",
 		Short: "List the built-in example scenarios, or write them to a directory",
 		Long: `List the example scenarios that are built into wlmsim, with their descriptions. With DIR, write
-them to that directory instead. An existing file is never overwritten. If it differs from the built-in
-example, wlmsim says so.`,
+them to that directory instead. An existing file is never overwritten. If an existing file differs from the
+built-in example, wlmsim says so.`,
 		Example: `  # List the examples that mention a lag
   wlmsim examples | grep lag
 

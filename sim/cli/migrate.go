@@ -24,7 +24,7 @@ to use newer keys.`,
 			return migrate(s, args, exploration)
 		},
 	}
-	c.Flags().BoolVar(&exploration, "explore", false, "print only the file's \"explore:\" block, as a scenario. The current format needs a separate file for that block if the old file also has steps or load")
+	c.Flags().BoolVar(&exploration, "explore", false, "print only the file's \"explore:\" block, as a scenario. Use this flag if the old file also has steps or load, because the current format then needs a separate file for that block")
 	return c
 }
 

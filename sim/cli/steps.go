@@ -16,7 +16,8 @@ func newSteps(s streams) *cobra.Command {
 		Short: "List what a scenario can do, and the rules that every run checks",
 		Long: `List the requests, faults and checks that you can write under "steps:" in a scenario, each with an
 example. The list continues with the named steps, which are points in a node's code at which a scenario
-can make the node wait. It ends with the invariants, which are rules that every run checks.`,
+can make the node wait. The list ends with the invariants, which are built-in rules that must hold in
+every run.`,
 		Example: `  wlmsim steps                # list everything
   wlmsim steps | grep crash   # find out how to crash a node`,
 		RunE: func(*cobra.Command, []string) error {
