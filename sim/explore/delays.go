@@ -106,7 +106,7 @@ func (ex *explorer) delayNote(checks []result.Check) []result.Warning {
 	if ex.delaying.sought != nil {
 		message += "such delays were allowed because the outcome of " + safetext.Enumerate(ex.delaying.sought) + " was missing; "
 	}
-	message += "the failure may be a true one, or need a slow network: " +
+	message += "the failure may also happen on a normal network, or only on a slow one: " +
 		"to check it with wlmsim run, write the actions as steps with times such as at: 1s..1.03s"
 	return []result.Warning{{Line: line, Message: message, Subject: delaynote.Subject}}
 }

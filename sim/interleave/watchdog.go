@@ -140,7 +140,7 @@ func causeOfHang(stack string) string {
 	case waitsForWaitGroup.MatchString(stack):
 		return "It waits for a WaitGroup that counts goroutines outside the body. That cannot be explored: start them inside the body."
 	}
-	cause := "It loops without one, or waits for something outside the body, which cannot be explored: I/O, or a lock that is held there."
+	cause := "It loops without reaching a preemption point, or waits for something outside the body, such as I/O or a lock. Such a wait cannot be explored."
 	if !reportsAtomics() {
 		cause += " In this build, function-style atomics are no preemption points: " + howToReportAtomics + "."
 	}

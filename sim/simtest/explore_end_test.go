@@ -97,7 +97,7 @@ expect: [sometimes: one == 500]
 `
 	text, _ := exploredUntil(time.Time{}, simtest.Exploration{Scenario: missing, Schedules: 3, Failures: t.TempDir()})
 	require.Contains(t, text, "bound not covered, but complete without preemptions")
-	require.Contains(t, text, "Preemptions: new(0) selects the bound that is complete")
+	require.Contains(t, text, "set Preemptions: new(0) to explore only up to the bound that this run completed")
 }
 
 // The Until of explore.Options would drop the steps of a passing exploration.

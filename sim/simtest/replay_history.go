@@ -47,7 +47,7 @@ func (h *runHistory) addPending(replay string) {
 	defer h.mu.Unlock()
 	h.passed++
 	if h.passed > 1 {
-		replay += fmt.Sprintf("\n\tthis was run %d of the test; a check of an earlier one's result needs that run's seed", h.passed)
+		replay += fmt.Sprintf("\n\tthis was run %d of the test; if the failed assertion is about an earlier run, replay with that run's seed instead", h.passed)
 	}
 	h.pending = append(h.pending, replay)
 }

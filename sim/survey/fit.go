@@ -68,7 +68,7 @@ func (d *Draft) Fit(simulate func(*scenario.File) (time.Duration, error)) error 
 		return err
 	}
 	if took >= want*9/10 {
-		addLine(&d.Fitted, "spread of shard times, from %s per search", millis(want))
+		addLine(&d.Fitted, "how much shard times vary, chosen to match the measured %s per search", millis(want))
 		return nil
 	}
 

@@ -493,7 +493,7 @@ func (d *Draft) describePolls(rows []scenario.Traced) {
 			d.trafficByGroup[g.Name] = float64(seen[g.Name])
 		default:
 			addLine(&d.Skipped,
-				"group %q, which polls cannot separate: they show indices, but no users, roles or headers", g.Name)
+				"group %q, whose searches polls cannot identify: polls show indices, but no users, roles or headers", g.Name)
 		}
 	}
 }
