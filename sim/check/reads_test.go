@@ -26,7 +26,8 @@ func randomHistory(seed uint64) []history.Event {
 		history.NodeStarted, history.NodeCrashed, history.NodeStopped, history.NamesakeReady, history.Panicked, history.ReplicaEvent, history.FaultBegin, history.FaultEnd,
 		history.Configured, history.RequestSent, history.RequestAnswered, history.Message, history.MessageLost, history.WriteBegin, history.WriteEnd,
 		history.LoadBegin, history.LoadEnd, history.TimePassed, history.Healed, history.Settled,
-		history.NodeJoining, history.NodeJoined, history.NodeLeft, history.StateDelayed, history.MembersDelayed, history.OwnerUnconnected)
+		history.NodeJoining, history.NodeJoined, history.NodeLeft, history.StateDelayed, history.MembersDelayed, history.OwnerUnconnected,
+		history.NodeGivenUp)
 	all := []history.Event{{Kind: history.ReplicaEvent, Node: "m1"}, {At: 1, Kind: history.NodeStarted, Node: "m1"}}
 	for i := range 150 {
 		all = append(all, history.Event{

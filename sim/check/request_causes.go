@@ -1,0 +1,57 @@
+package check
+
+import (
+	"time"
+
+	"github.com/wlmsim/wlmsim/sim/history"
+)
+
+// failedRequest is a coordinator's request to an owner or a data node that has timed out, or has ended with an error.
+type failedRequest struct {
+	from, to string // to is "" if the run does not show where the request went.
+	// The request was in flight within this period, which may be that of its whole search.
+	sentAt, failedAt time.Duration
+}
+
+// requestCauses tells whether a failed request has a cause at its own two nodes. Without it, a slow disk on an unused
+// coordinator would excuse a broken owner, since the other excuses hold for the whole cluster.
+//
+// A check must use it only to narrow an excuse that has its own beginning and end. It cannot be an excuse by itself,
+// because it never forgets an absence, and because it believes the failure detection of the nodes under test.
+//
+// model.mu guards all fields.
+type requestCauses struct {
+	// everywhere is true if any request can fail: the scenario's own network or delays are slow enough, the run is
+	// live, or an exploration has let time pass while it held messages.
+	everywhere bool
+	// faults has the injected faults for which [canBreakContact] is true.
+	faults   outages
+	absences absences
+}
+
+func (c *requestCauses) observe(e *history.Event) {
+	c.absences.observe(e, e.At)
+	switch e.Kind {
+	case history.Configured:
+		c.everywhere = c.everywhere || canBreakContact(e.Fault)
+	case history.TimePassed:
+		c.everywhere = true
+	case history.FaultBegin, history.FaultEnd:
+		if canBreakContact(e.Fault) {
+			c.faults.observe(e, e.At)
+		}
+	}
+}
+
+// explain reports whether one of a request's two nodes has ever been absent, or a fault lay between the two during the
+// request or in the [recoveryBound] before it. It also returns true if the second node is unknown.
+func (c *requestCauses) explain(r failedRequest) bool {
+	if c.everywhere || r.to == "" {
+		return true
+	}
+	if c.absences.wasAbsent(r.from, r.failedAt) || c.absences.wasAbsent(r.to, r.failedAt) {
+		return true
+	}
+	liesBetween := func(f history.Fault) bool { return isBetween(f, r.from, r.to) }
+	return c.faults.anyDuring(r.sentAt-recoveryBound, r.failedAt, liesBetween)
+}
