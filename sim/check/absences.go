@@ -1,6 +1,7 @@
 package check
 
 import (
+	"slices"
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/history"
@@ -12,33 +13,33 @@ import (
 // An absence is never forgotten. Most nodes learn of a return by gossip, so faults on other nodes can hold up that news
 // for any length of time. The zero value is ready to use.
 type absences struct {
-	// first has an entry for each node that has started. The time is valid once the node has been absent.
-	first map[string]Time
+	started []string                 // the nodes that have started at least once
+	first   map[string]time.Duration // the time of each node's first absence
 }
 
 // observe records an event that shows a node's absence, and ignores other events.
 func (a *absences) observe(e *history.Event, at time.Duration) {
 	switch e.Kind {
-	case history.NodeStarted:
-		if _, known := a.first[e.Node]; known {
-			a.add(e.Node, Time{Elapsed: at, Valid: true})
+	case history.NodeStarted: // A first start is no absence, since the initial nodes know of each other.
+		if slices.Contains(a.started, e.Node) {
+			a.add(e.Node, at)
 		} else {
-			a.add(e.Node, Time{}) // The initial nodes know of each other from the start.
+			a.started = append(a.started, e.Node)
 		}
 	case history.NodeJoining, history.NodeCrashed, history.NodeStopped, history.NodeGivenUp:
-		a.add(e.Node, Time{Elapsed: at, Valid: true})
+		a.add(e.Node, at)
 	case history.FaultBegin:
 		if e.Fault.Kind == history.NodeStalled {
-			a.add(e.Node, Time{Elapsed: at, Valid: true})
+			a.add(e.Node, at)
 		}
 	}
 }
 
-func (a *absences) add(node string, at Time) {
+func (a *absences) add(node string, at time.Duration) {
 	if a.first == nil {
-		a.first = map[string]Time{}
+		a.first = map[string]time.Duration{}
 	}
-	if !a.first[node].Valid {
+	if _, known := a.first[node]; !known {
 		a.first[node] = at
 	}
 }
@@ -46,6 +47,6 @@ func (a *absences) add(node string, at Time) {
 // wasAbsent reports whether a node has been absent at any time up to t. Like a fault, an absence can take effect up to
 // a second before its event.
 func (a *absences) wasAbsent(node string, t time.Duration) bool {
-	first := a.first[node]
-	return first.Valid && first.Elapsed <= t+time.Second
+	first, known := a.first[node]
+	return known && first <= t+time.Second
 }

@@ -58,6 +58,14 @@ func (all outages) anyDuring(from, to time.Duration, matches func(history.Fault)
 	})
 }
 
+// mayHaveSpreadFalseDeath reports whether one of two healthy nodes can have taken the other for dead in a period. That
+// needs two faults: a message fault on any node, which starts the false report, and a link between the two nodes that
+// is [tooSlowToRefute] it.
+func (all outages) mayHaveSpreadFalseDeath(a, b string, from, to time.Duration) bool {
+	slowsTheirLink := func(f history.Fault) bool { return tooSlowToRefute(f.Latency) && isBetween(f, a, b) }
+	return all.anyDuring(from, to, slowsTheirLink) && all.anyDuring(from, to, disturbsMessages)
+}
+
 // touches reports whether a fault is on one of two nodes, or on the link between them.
 func touches(f history.Fault, a, b string) bool {
 	if faultKinds[f.Kind].onLinks {

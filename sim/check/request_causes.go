@@ -21,8 +21,8 @@ type failedRequest struct {
 //
 // model.mu guards all fields.
 type requestCauses struct {
-	// everywhere is true if any request can fail: the scenario's own network or delays are slow enough, the run is
-	// live, or an exploration has let time pass while it held messages.
+	// everywhere is true if every request has a cause. That is so if the scenario's own network or delays can break
+	// contact, and in a live run. It is also so once an exploration has let time pass while it held messages.
 	everywhere bool
 	// faults has the injected faults for which [canBreakContact] is true.
 	faults   outages
@@ -43,9 +43,9 @@ func (c *requestCauses) observe(e *history.Event) {
 	}
 }
 
-// explain reports whether one of a request's two nodes has ever been absent, or a fault lay between the two during the
-// request or in the [recoveryBound] before it. It also returns true if the second node is unknown.
-func (c *requestCauses) explain(r failedRequest) bool {
+// hasOwnCause reports whether one of a request's two nodes has ever been absent, or a fault lay between the two during
+// the request or in the [recoveryBound] before it. It also returns true if the second node is unknown.
+func (c *requestCauses) hasOwnCause(r failedRequest) bool {
 	if c.everywhere || r.to == "" {
 		return true
 	}
