@@ -44,7 +44,7 @@ func (c *requestCauses) observe(e *history.Event) {
 }
 
 // hasOwnCause reports whether one of a request's two nodes has ever been absent, or a fault lay between the two during
-// the request or in the [recoveryBound] before it. It also returns true if the second node is unknown.
+// the request or in the [rejoinBound] before it. It also returns true if the second node is unknown.
 func (c *requestCauses) hasOwnCause(r failedRequest) bool {
 	if c.everywhere || r.to == "" {
 		return true
@@ -53,5 +53,19 @@ func (c *requestCauses) hasOwnCause(r failedRequest) bool {
 		return true
 	}
 	liesBetween := func(f history.Fault) bool { return isBetween(f, r.from, r.to) }
-	return c.faults.anyDuring(r.sentAt-recoveryBound, r.failedAt, liesBetween)
+	return c.faults.anyDuring(r.sentAt-rejoinBound(len(c.absences.started)), r.failedAt, liesBetween)
+}
+
+// rejoinBound returns how long two nodes may take to find each other after a fault between them, in a cluster of the
+// given size. That is [recoveryBound] for up to 16 nodes, and 20 s more for every further eight.
+//
+// A node contacts the members that it has lost in rounds, and a round can wait for a third node that does not respond.
+// Two nodes may need two exchanges, so the bound allows for two passes through all members, and for two more rounds.
+func rejoinBound(nodes int) time.Duration {
+	const (
+		membersPerRound = 8                // rejoinAtOnce in package gossip
+		longestRound    = 10 * time.Second // the default of Timings.Stream in package gossip
+	)
+	roundsPerPass := (nodes + membersPerRound - 1) / membersPerRound
+	return max(recoveryBound, time.Duration(2*roundsPerPass+2)*longestRound)
 }

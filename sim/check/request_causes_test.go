@@ -58,6 +58,10 @@ func TestFailedRequestNeedsACauseAtItsOwnTwoNodes(t *testing.T) {
 	healed := history.Event{Kind: history.FaultEnd, Fault: cut.Fault}
 	slowNetwork := history.Event{Kind: history.Configured, Fault: slowLink("", 17*time.Millisecond).Fault}
 	started := ofNode(history.NodeStarted, "d1")
+	var sixtyNodes []history.Event
+	for i := range 60 {
+		sixtyNodes = append(sixtyNodes, ofNode(history.NodeStarted, "c"+strconv.Itoa(i+1)))
+	}
 
 	for _, row := range []struct {
 		name    string
@@ -72,6 +76,9 @@ func TestFailedRequestNeedsACauseAtItsOwnTwoNodes(t *testing.T) {
 		{"the receiver has a slow disk", events(begins(history.DiskFault, "d1")), false},
 		{"their partition ended 61 s before", atSecond(-1, cut, healed), false},
 		{"their partition ended 59 s before", atSecond(1, cut, healed), true},
+		{"among 16 nodes, it ended 61 s before", atSecond(-1, sixtyNodes[:16], cut, healed), false},
+		{"among 60 nodes, it ended 179 s before", atSecond(-119, sixtyNodes, cut, healed), true},
+		{"among 60 nodes, it ended 181 s before", atSecond(-121, sixtyNodes, cut, healed), false},
 		{"their link has 17 ms of latency", events(slowLink("m1|d1", 17*time.Millisecond)), true},
 		{"the whole network has 17 ms of latency", events(slowNetwork), true},
 		{"the sender is paused", events(begins(history.NodePaused, "m1")), true},
