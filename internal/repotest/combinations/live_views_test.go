@@ -145,7 +145,9 @@ func (c *upProcess) checkInjected429(t *testing.T, profile string) {
 	node := c.Nodes[0].URL
 	send(t, http.MethodPut, node+"/_wlmsim/throttle", `{"next": 2}`)
 	require.Contains(t, send(t, http.MethodPost, node+"/logs/_search", "{}"), want)
-	require.Equal(t, overNodeLimit("", 0, 1).text(), c.ctl(t, "burst --searches 1"))
+	warning, counts, _ := strings.Cut(c.ctl(t, "burst --searches 1"), "\n")
+	require.Contains(t, warning, `An injected failure of kind "throttle" is in force`)
+	require.Equal(t, overNodeLimit("", 0, 1).text(), counts)
 }
 
 // upProcess is a running wlmsim up, with what it has printed at its start.
