@@ -43,16 +43,16 @@ type ScheduleRow struct {
 // OfExploration returns the timeline of each schedule whose steps a result has, by the text of the schedule.
 func OfExploration(r *result.Result) map[string]*Schedule {
 	all := map[string]*Schedule{}
-	add := func(text string, steps []result.Step) {
+	add := func(text string, steps []result.Step, limits []result.LimitChange) {
 		if len(steps) > 0 && all[text] == nil {
-			all[text] = newSchedule(r.Exploration.Setup, steps).timeline(r.Checks, text)
+			all[text] = newSchedule(r.Exploration.Setup, steps, limits).timeline(r.Checks, text)
 		}
 	}
 	for _, o := range r.Exploration.Outcomes {
-		add(o.Schedule, o.Steps)
+		add(o.Schedule, o.Steps, o.Limits)
 	}
 	for _, c := range r.Checks {
-		add(c.Schedule, c.Steps)
+		add(c.Schedule, c.Steps, c.Limits)
 	}
 	return all
 }
@@ -61,13 +61,14 @@ func OfExploration(r *result.Result) map[string]*Schedule {
 type schedule struct {
 	steps    []result.Step
 	events   []history.Event
+	limits   []result.LimitChange
 	start    int // the index of the first step after the setup
 	narrator *narration.Narrator
 	lanes    lanes
 }
 
-func newSchedule(setup, steps []result.Step) *schedule {
-	s := &schedule{steps: slices.Concat(setup, steps), start: len(setup), lanes: newLanes(steps)}
+func newSchedule(setup, steps []result.Step, limits []result.LimitChange) *schedule {
+	s := &schedule{steps: slices.Concat(setup, steps), limits: limits, start: len(setup), lanes: newLanes(steps)}
 	for _, step := range s.steps {
 		bucket, _ := strconv.ParseUint(step.Bucket, 16, 64) // It is 0 for a step without a bucket.
 		s.events = append(s.events, history.Event{
@@ -255,10 +256,8 @@ func (s *schedule) addPanels(rows []*ScheduleRow) {
 // recordedLimits returns the limits that the publications of the schedule have.
 func (s *schedule) recordedLimits() nodestate.RecordedLimits {
 	byVersion := map[uint64][]result.GroupLimit{}
-	for _, step := range s.steps {
-		if step.Limits != nil {
-			byVersion[step.Version] = step.Limits
-		}
+	for _, l := range s.limits {
+		byVersion[l.Version] = append(byVersion[l.Version], l.GroupLimit)
 	}
 	return func(group string, version uint64) (result.GroupLimit, bool) {
 		limits, known := byVersion[version]
