@@ -7,7 +7,7 @@ import (
 )
 
 // plainLine reads the fields of an event's line from left to right. A report reads each history that it
-// shows, and with package json that would take a third as long as the run itself.
+// shows, and package json is slow for so many lines.
 //
 // It understands only the usual line, which has no fault and no escaped character. It validates nothing: the
 // caller must check that writing the event gives the same line.

@@ -90,7 +90,7 @@ func OfRun(r *result.Result, events []history.Event) *Run {
 }
 
 // shiftToFileClock counts the times of events from time 0 of the file. It drops their nanoseconds, which no page
-// displays: as random digits, they would take a fifth of the page's room.
+// displays: as random digits, they compress badly.
 func shiftToFileClock(events []history.Event, r *result.Result) {
 	var origin time.Duration
 	if r.Timeline != nil {
