@@ -1,7 +1,6 @@
 package surroundings_test
 
 import (
-	"os"
 	"os/exec"
 	"testing"
 
@@ -37,8 +36,7 @@ func TestSecondBuildIsStrippedAndKeepsLinkerFlags(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			command := exec.CommandContext(t.Context(), "go", append([]string{"test", "-count=1", "-v"}, row.flags...)...)
 			command.Dir = "testdata/stripped"
-			// These are the flags of the normal builds in .ci/run, whose cache the command then shares.
-			command.Env = append(os.Environ(), "GOFLAGS=-gcflags=all=-dwarf=false -vet=off "+row.goFlags, "CGO_ENABLED=")
+			command.Env = toolchaintest.NormalEnv("-vet=off", row.goFlags)
 			out, _ := command.CombinedOutput() // TestLostUpdate fails.
 			require.Contains(t, string(out), row.want)
 			require.Contains(t, string(out), "an update is lost")

@@ -1,4 +1,4 @@
-package world_test
+package recovery_test
 
 import (
 	"fmt"
@@ -24,7 +24,7 @@ func TestRestartCases(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
-	paths, err := filepath.Glob("testdata/restarts/*.yaml")
+	paths, err := filepath.Glob("../../testdata/restarts/*.yaml")
 	require.NoError(t, err)
 	require.NotEmpty(t, paths)
 	for _, path := range paths {
