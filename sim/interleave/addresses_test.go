@@ -59,7 +59,7 @@ func TestKeysThatAreAddressesPassAndAreNamed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := explore(t, interleave.Options{Schedules: 200}, c.body)
-			require.Regexp(t, `^no failure found .* a map with pointer, channel or interface keys at `+lineWith(t, c.line), o.log, o.failure)
+			require.Regexp(t, `(?s)^no failure found .* a map with pointer, channel or interface keys at `+lineWith(t, c.line), o.log, o.failure)
 		})
 	}
 }
@@ -132,8 +132,8 @@ func TestBodyWithRandomIDsIsSampledWithOneWarning(t *testing.T) {
 	}
 	o := explore(t, interleave.Options{Schedules: 500}, func(testing.TB) { broadcast() })
 	require.Contains(t, o.log, "warning: only random schedules are tried", o.failure)
-	require.Regexp(t, `no failure found in 500 schedules .* fell back to sampling`, o.log)
-	require.Contains(t, o.log, "not explored: some schedules with a single preemption;")
+	require.Regexp(t, `(?s)no failure found in 500 schedules .* fell back to sampling`, o.log)
+	require.Contains(t, o.log, "only sampled:\n  - some schedules with a single preemption\n")
 	require.Equal(t, 1, strings.Count(o.log, "warning"), o.log)
 }
 
@@ -170,7 +170,7 @@ func TestABodyThatRepeatsDoesNotFallBackToSampling(t *testing.T) {
 		rangeOverPointers()
 		together(func() {})
 	})
-	require.Regexp(t, `is covered; not explored: .*other orders of a map with pointer`, o.log, o.failure)
+	require.Regexp(t, `(?s)is covered.*Not explored.*other orders of a map with pointer`, o.log, o.failure)
 }
 
 func TestOtherMapsDoNotFallBackToSampling(t *testing.T) {

@@ -69,5 +69,5 @@ func TestDeadlineReportsTheFailureThatASecondExplorationChecks(t *testing.T) {
 
 func TestDeadlineDoesNotShortenASearchWithoutAFailure(t *testing.T) {
 	o := exploreLate(t, correct)
-	require.Contains(t, o.log, "(1000 sampled with extra preemptions): every schedule of locks, channels and atomics is covered")
+	require.Regexp(t, `(?s)Of those, 1000 were random.*\nEvery order of the lock, channel and atomic operations is covered`, o.log)
 }

@@ -127,9 +127,9 @@ func TestSmallTestsAreExhaustedWithDefaultOptions(t *testing.T) {
 func TestTheSearchEndsEarlyOnlyUnderTheRaceDetector(t *testing.T) {
 	log := explore(t, interleave.Options{Schedules: 500}, independent).log
 	if interleave.DetectsRaces {
-		require.Regexp(t, `in 500 schedules \(3\d\d sampled with extra preemptions\): .* is covered\n`, log)
+		require.Regexp(t, `(?s)in 500 schedules .*\nOf those, 3\d\d were random.*\n.* is covered\.\n`, log)
 	} else {
-		require.Contains(t, log, "in 500 schedules (250 sampled with extra preemptions): every schedule of locks, channels and atomics is covered; not explored: data races (add -race)")
+		require.Regexp(t, `(?s)in 500 schedules .*\nOf those, 250 were random.*\nEvery order of the lock, channel and atomic operations is covered.*Not explored.*data races \(add -race\)`, log)
 	}
 }
 

@@ -32,14 +32,14 @@ func TestPassSaysWhetherItLeftOutSinglePreemptions(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			o := explore(t, row.options, body)
-			require.Contains(t, o.log, "not explored: "+row.want, o.failure)
+			require.Contains(t, o.log, "only sampled:\n  - "+row.want, o.failure)
 			require.NotContains(t, o.log, "warning")
 		})
 	}
 
 	bounded := explore(t, interleave.Options{Schedules: 150}, body)
-	require.Contains(t, bounded.log, "deviation bound of 1", bounded.failure)
-	require.Contains(t, bounded.log, "not explored: single preemptions that take more deviations")
+	require.Regexp(t, `(?s)at up to 1 of its steps`, bounded.log, bounded.failure)
+	require.Contains(t, bounded.log, "only sampled:\n  - schedules in which one preempted goroutine stays paused")
 	require.NotContains(t, bounded.log, gap)
 
 	exhausted := explore(t, interleave.Options{Schedules: 100}, func(testing.TB) {

@@ -79,15 +79,15 @@ func TestTimerHorizonSparesAGuardTimeout(t *testing.T) {
 	}
 	require.Contains(t, explore(t, interleave.Options{EarlyTimers: true}, guarded).failure, "Options.TimerHorizon")
 	o := explore(t, interleave.Options{TimerHorizon: 2 * time.Second, Schedules: 500}, guarded)
-	require.Regexp(t, `is covered; not explored: .*Options.TimerHorizon`, o.log, o.failure)
+	require.Regexp(t, `(?s)is covered.*Not explored.*Options.TimerHorizon`, o.log, o.failure)
 
 	explore(t, interleave.Options{TimerHorizon: time.Minute}, func(t testing.TB) { grantAgainstTimer(t, false) }).requireFailure("failed assertion")
 }
 
 func TestTimeoutEndsTheSearchWithAPass(t *testing.T) {
 	o := explore(t, interleave.Options{Timeout: time.Nanosecond}, correct)
-	require.Contains(t, o.log, "no failure found in 1 schedules (0 sampled with extra preemptions), limited by Options.Timeout (1ns): every schedule within a deviation bound of 0 ran", o.failure)
-	require.Contains(t, explore(t, interleave.Options{Timeout: time.Hour}, correct).log, "(1000 sampled with extra preemptions): every schedule of locks, channels and atomics is covered")
+	require.Regexp(t, `(?s)no failure found in 1 schedules .*\nOf those, 0 were random.*\n.*limited by Options.Timeout \(1ns\).\n.*at up to 0 of its steps`, o.log, o.failure)
+	require.Regexp(t, `(?s)Of those, 1000 were random.*\nEvery order of the lock, channel and atomic operations is covered`, explore(t, interleave.Options{Timeout: time.Hour}, correct).log)
 }
 
 // The long loop makes the clock advance, so the failure is checked by a second exploration.

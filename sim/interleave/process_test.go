@@ -51,7 +51,7 @@ func TestFinalizersOfTheBodyNeverRun(t *testing.T) {
 		runtime.AddCleanup(new(handle), func(bool) { ran <- true }, true)
 		correct(t)
 	})
-	require.Regexp(t, `not explored: .*finalizers`, o.log, o.failure)
+	require.Regexp(t, `(?s)Not explored.*finalizers`, o.log, o.failure)
 
 	runtime.SetFinalizer(new(handle), func(*handle) { ran <- false })
 	runtime.GC()

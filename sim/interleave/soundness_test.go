@@ -147,12 +147,12 @@ func TestALeakedGoroutineThatAwaitsALockDoesNotHideItsRace(t *testing.T) {
 func TestAPassSaysWhatItIsRelativeTo(t *testing.T) {
 	few := interleave.Options{Schedules: 200}
 	plain := explore(t, few, correct).log
-	require.Regexp(t, `^no failure found in 200 schedules \(\d+ sampled with extra preemptions\): every schedule of locks, channels and atomics is covered.*\n$`, plain)
+	require.Regexp(t, `^no failure found in 200 schedules .*\nOf those, \d+ were random.*\nEvery order of the lock, channel and atomic operations is covered\.(\nNot explored.*(\n  - .*)+)?\n$`, plain)
 	require.Equal(t, !interleave.DetectsRaces, strings.Contains(plain, "data race"), plain)
-	require.NotContains(t, plain, "random")
+	require.NotContains(t, plain, "random values")
 
 	random := explore(t, few, func(t testing.TB) { rand.Int(); correct(t) }).log
-	require.Regexp(t, `in 200 schedules .* is covered; not explored: .*random values beyond a sample`, random)
+	require.Regexp(t, `(?s)in 200 schedules .* is covered.*Not explored.*other random values`, random)
 
 	stopped := explore(t, interleave.Options{EarlyTimers: true, Schedules: 200}, func(t testing.TB) {
 		defer time.NewTimer(time.Second).Stop()
@@ -178,7 +178,7 @@ func TestAPassSaysWhatItIsRelativeTo(t *testing.T) {
 		require.NotContains(t, plain, "function-style atomics")
 		return
 	}
-	require.Contains(t, plain, "; function-style atomics")
+	require.Contains(t, plain, "- function-style atomics")
 	// Only the test that executes them gets a warning.
 	require.Regexp(t, "warning: function-style atomics .* atomic.LoadInt32 at "+lineWith(t, "function-style"), explore(t, few, functionStyleLostUpdate).log)
 }

@@ -269,7 +269,7 @@ func TestNodeWithASmallLimiterLosesNoSamples(t *testing.T) {
 		n.Search(slow)
 		n.Search(slow)
 	})
-	require.Contains(t, f.log, "no failure found in 100 schedules (10 sampled with extra preemptions)", f.text)
+	require.Regexp(t, `(?s)no failure found in 100 schedules .*\nOf those, 10 were random.*`, f.log, f.text)
 	require.LessOrEqual(t, unsampled, 46, "the first schedule, and half of the other 90")
 }
 
@@ -294,8 +294,8 @@ func TestNodeSuspensionInASpinLockIsNoLivelock(t *testing.T) {
 	}
 	f := exploreWithoutSamples(t, interleave.Options{Schedules: 20, MaxSteps: 1000}, spinning, threeQuickSearches)
 	require.Empty(t, f.text)
-	require.Contains(t, f.log, "deviation bound of 0 ran")
-	require.Contains(t, f.log, "not explored: some schedules with a single preemption (raise Options.Schedules)")
+	require.Regexp(t, `(?s)at up to 0 of its steps`, f.log)
+	require.Contains(t, f.log, "only sampled:\n  - some schedules with a single preemption (raise Options.Schedules)")
 	require.NotContains(t, f.log, "warning")
 }
 
@@ -329,6 +329,6 @@ func TestPluginSearchTakesNothingFromTheDefaultBudget(t *testing.T) {
 		}
 		all.Wait()
 	})
-	require.Contains(t, f.log, "no failure found in 15999 schedules (1000 sampled", f.text)
+	require.Regexp(t, `(?s)no failure found in 15999 schedules .*\nOf those, 1000 were random`, f.log, f.text)
 	require.Greater(t, samples, 5000+1000, "the plugin search owes further samples")
 }
