@@ -93,7 +93,7 @@ func (e *explanation) describeIgnoredSteps() []string {
 	}
 	acts := func(s scenario.Step) bool { return len(s.Names()) > 0 }
 	if len(e.q.axes) == 0 && slices.ContainsFunc(f.Steps, acts) {
-		return []string{`The row "as in the file" is without the file's steps, which can change what is throttled.`}
+		return []string{`The row "as in the file" uses the file's limits, but ignores the file's steps. With those steps, other searches may be throttled.`}
 	}
 	return nil
 }

@@ -157,7 +157,7 @@ func TestImportPrintsTheNumberOfNodes(t *testing.T) {
 	for log, want := range map[string]string{
 		"time,node\n0s,a\n1s,b\n2s,a\n": "measured  3 searches in 2s, on 2 nodes\n",
 		"time,node\n0s,a\n2s,\n":        "measured  2 searches in 2s, on 1 node\n",
-		"time\n0s\n2s\n":                "assumed   3 nodes",
+		"time\n0s\n2s\n":                "assumed   the cluster has 3 data nodes",
 	} {
 		var printed strings.Builder
 		readLog(t, log).Replay(nil, "trace.csv").Report(&printed)

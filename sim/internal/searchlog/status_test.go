@@ -62,7 +62,7 @@ func TestStatusIsFoundUnderTheNamesOfProxies(t *testing.T) {
 		for _, text := range logsWith(name, "429", "401.0", "200", "200") {
 			log := read(t, text, searchlog.Options{})
 			require.Equal(t, "tdss", fates(t, log, 4), text)
-			require.Contains(t, log.Fields, fmt.Sprintf("status from %q", name))
+			require.Contains(t, log.Fields, fmt.Sprintf("status from field %q", name))
 			require.Nil(t, log.Unused)
 		}
 	}
@@ -127,7 +127,7 @@ func TestStatusCanBeNamed(t *testing.T) {
 	for _, text := range logsWith("status|Code|level|lb_status", "200|429|a|200", "429|-|b|429", "200|401|c|200") {
 		log := read(t, text, named("code"))
 		require.Equal(t, "tsd", fates(t, log, 3), text)
-		require.Contains(t, log.Fields, `status from "Code"`)
+		require.Contains(t, log.Fields, `status from field "Code"`)
 		for _, name := range []string{"level", "absent"} {
 			_, err := parse(strings.NewReader(text), named(name))
 			require.EqualError(t, err, "--field status="+name+": no search has an HTTP status, 100 to 599, in this field")

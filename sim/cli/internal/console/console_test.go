@@ -191,7 +191,7 @@ func TestStatusSaysWhySearchesMissALimit(t *testing.T) {
 		require.Equal(t, 200, client.Do(t.Context(), "m1", m).Status)
 		return f.Status(t.Context()).Notes
 	}
-	noRule := `group "g" has a limit but no rule: only searches with the header workloadGroupId: ` + id + " join it"
+	noRule := `group "g" has a limit but no rule: a search belongs to the group only if it has the header workloadGroupId: ` + id
 	misnamed := `a search had the name "g" in its workloadGroupId header, so it joined no group: send the ID ` + id + " instead"
 	require.Equal(t, []string{noRule}, send(load.Message{Method: "GET", Path: "/logs/_search", Group: id}))
 	require.Equal(t, []string{noRule, misnamed}, send(load.Message{Method: "GET", Path: "/logs/_search", Group: "g"}))
