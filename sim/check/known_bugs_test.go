@@ -164,9 +164,9 @@ func TestDescribeBugAddsTheEffectOfTheViolatedInvariant(t *testing.T) {
 	const commas = "names are joined and split on commas"
 	const newOwner = "the new owner of a shared bucket does not know about the previous owner's permits"
 	for _, row := range []struct{ why, invariant, want string }{
-		{commas, "buckets_distinct", "a search counts against the limit of another user or role, because " + commas},
-		{commas, "permits_required", "a search runs without a permit, because " + commas},
-		{newOwner, "permits_bounded", newOwner + ", so the limit is exceeded"},
+		{commas, "buckets_distinct", "a search counts against the limit of another user or role, because the node splits a name at a comma"},
+		{commas, "permits_required", "a search runs without a permit, because the node splits a name at a comma"},
+		{newOwner, "permits_bounded", "the new owner of a shared limit does not know about the permits that the previous owner granted, so the limit is exceeded"},
 		{"an earlier wording", "permits_bounded", "an earlier wording"},
 	} {
 		require.Equal(t, row.want, check.DescribeBug(row.why, row.invariant))

@@ -42,7 +42,7 @@ expect:
 	require.Equal(t, "explore lost.yaml --profile submitted"+bound, repeat)
 
 	replay := strings.TrimSuffix(repeat, bound)
-	require.Regexp(t, `(?s) 1 schedule\b.*first 200, second 200`, run(1, replay, "--schedule", schedule))
+	require.Regexp(t, `(?s) 1 schedule\b.*first = 200, second = 200`, run(1, replay, "--schedule", schedule))
 
 	for _, fix := range []string{"--profile reviewed", "--profile submitted --set switches.counters=safe"} {
 		withFix := strings.NewReplacer("--profile submitted", fix).Replace

@@ -43,5 +43,5 @@ func TestUnfinishedExplorationNamesItsCompleteBound(t *testing.T) {
 
 func TestHeadlineNamesTheExchangedActors(t *testing.T) {
 	r := run(t, parse(t, threeTwins), explore.WithLargeSearch(explore.Options{Preemptions: new(1), Anywhere: new(0)}, 0))
-	require.Regexp(t, `\d+ executed, exchanging alice, bob and carol`, printed(t, r))
+	require.Regexp(t, `\d+ executed; the others only swap the actors alice, bob and carol`, printed(t, r))
 }

@@ -93,7 +93,7 @@ func TestHeadlineSaysNoTimeoutsOnlyIfThereAreNone(t *testing.T) {
 		{"a partition without an end", one, "actors: {a: [{link: [m1, d1], loss: 1}, {search: a, group: g}]}", "some timeouts"},
 		{"a search's own timeout", one, "actors: {a: [{search: a, takes: 2s, timeout: 1s}]}", "some timeouts"},
 		{"a search that fails at its timeout", one, "actors: {a: [{search: a, takes: 2s, timeout: 1s, allow_partial: false}]}", "some timeouts"},
-		{"a stall", one, "stall: 300ms, actors: {a: [{search: a, group: g}]}", "timeouts up to 300ms\n"},
+		{"a stall", one, "stall: 300ms, actors: {a: [{search: a, group: g}]}", "timeouts up to 300ms explored\n"},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
@@ -114,8 +114,8 @@ func TestNotesSayWhatIsLeftOut(t *testing.T) {
 		twoSearches = "a: [{search: a}], b: [{search: b}]"
 	)
 	rows := []struct{ name, setup, keys, want string }{
-		{"a partition", one, "actors: {" + partition + "}", "no time passes during a partition"},
-		{"a partition with elections", three, "actors: {" + partition + "}", "time passes only for elections during a partition"},
+		{"a partition", one, "actors: {" + partition + "}", "no time passes as long as"},
+		{"a partition with elections", three, "actors: {" + partition + "}", "time passes only for elections as long as"},
 		{"a named manager", three, "actors: {a: [{search: a, via: d1}], c: [{crash: m2}]}", "add {lead: m2} to explore.before"},
 		{"a chosen leader", three, "before: [{lead: m2}], actors: {a: [{search: a, via: d1}], c: [{crash: m2}]}", "elections favor the same manager"},
 		{"interchangeable managers", three, "actors: {a: [{search: a, via: d1}], c: [{crash: leader}]}", ""},

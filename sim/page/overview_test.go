@@ -30,7 +30,7 @@ func TestHeadlineStatesEachKindOfExpectedFailure(t *testing.T) {
 	fails := check.Result{Name: "fails a == 429", Verdict: check.ExpectedFailure, Message: "a is 200, expected 429"}
 	breaks := check.Result{Name: "no_panic", Verdict: check.ExpectedFailure}
 	failed := check.Result{Name: "expect b", Verdict: check.Failed}
-	const admitted = "a search over the limit is admitted, because " + swallowed
+	const admitted = "a search over the limit is admitted, because the node drops the 429 if it cannot count it"
 
 	for _, row := range []struct {
 		name               string
@@ -38,7 +38,7 @@ func TestHeadlineStatesEachKindOfExpectedFailure(t *testing.T) {
 		lead, text, remark string
 	}{
 		{"a bug and its expectation", []check.Result{bug, fails}, "Passed, and reproduced a known bug", admitted + "$", ""},
-		{"a provoked bug", []check.Result{provoked}, "Passed, and reproduced a known bug", admitted + "; fast failure detection may", ""},
+		{"a provoked bug", []check.Result{provoked}, "Passed, and reproduced a known bug", admitted + "; wlmsim's fast failure detection may", ""},
 		{"a bug and breaks", []check.Result{bug, breaks}, "Passed, and reproduced a known bug", admitted, "As the file expects, a node panics."},
 		{"a bug and a failure", []check.Result{bug, failed}, "It also reproduced a known bug", admitted, ""},
 		{"only fails", []check.Result{fails}, "Passed, with a failure that the file expects", "a is 200, expected 429", ""},

@@ -18,7 +18,7 @@ import (
 // searches.
 func Beside(w io.Writer, simulated, real *result.Result, o Options) error {
 	b := bufio.NewWriter(w)
-	p := &printer{b, o}
+	p := &printer{Writer: b, Options: o}
 	p.fields(p.verdict(check.Worst(simulated.Verdict, real.Verdict))+" "+strings.TrimSpace(clean(real.File)+"  "+clean(valuesLabel(real))),
 		[]string{"simulated in " + seconds(simulated.WallSeconds), "on " + real.Profile + " in " + seconds(real.WallSeconds)})
 	p.drawnValues(simulated)

@@ -21,7 +21,7 @@ func buildsOf(results []*result.Result) (builds []string) {
 // writeBuilds ends a text report that has a failure.
 func writeBuilds(w io.Writer, results []*result.Result, o Options) error {
 	for _, build := range buildsOf(results) {
-		if _, err := io.WriteString(&printer{w, o}, buildLine(build, o)); err != nil {
+		if _, err := io.WriteString(&printer{Writer: w, Options: o}, buildLine(build, o)); err != nil {
 			return err
 		}
 	}

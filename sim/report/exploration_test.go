@@ -26,7 +26,7 @@ func TestPassSaysInOneLineWhatWasSearched(t *testing.T) {
 		exploration
 	}{
 		{"5,119 schedules, up to 2 preemptions, timeouts not explored", exploration{Schedules: 5119, Complete: true, Preemptions: new(2), Within: usual}},
-		{"9 schedules, up to 2 preemptions, timeouts up to 300ms", exploration{Schedules: 9, Complete: true, Preemptions: new(2), Within: usual, Stall: "300ms"}},
+		{"9 schedules, up to 2 preemptions, timeouts up to 300ms explored", exploration{Schedules: 9, Complete: true, Preemptions: new(2), Within: usual, Stall: "300ms"}},
 		{"80,000 schedules, up to 3 preemptions at named steps, timeouts not explored", exploration{Schedules: 80000, Complete: true, Preemptions: new(3), Within: usual}},
 		{"9 schedules, up to 1 preemption at named steps, timeouts not explored", exploration{Schedules: 9, Complete: true, Preemptions: new(1), Within: namedSteps}},
 		{"9 schedules, no preemptions, timeouts not explored", exploration{Schedules: 9, Complete: true, Preemptions: new(0), Within: namedSteps}},
@@ -34,7 +34,7 @@ func TestPassSaysInOneLineWhatWasSearched(t *testing.T) {
 		{"all 9 schedules, timeouts not explored", exploration{Schedules: 9, Complete: true}},
 		{"the only schedule, timeouts not explored", exploration{Schedules: 1, Complete: true}},
 		{"stopped after 1 schedule, bound not covered, timeouts not explored", exploration{Schedules: 1, Preemptions: new(2), Within: usual}},
-		{"100 schedules sampled from seed 7, timeouts not explored", exploration{Schedules: 100, Drawn: true}},
+		{"100 schedules sampled with seed 7, timeouts not explored", exploration{Schedules: 100, Drawn: true}},
 		{"1 schedule", exploration{Schedules: 1}},
 		{"no schedule executed", exploration{}},
 	}

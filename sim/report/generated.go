@@ -27,7 +27,7 @@ func isGeneratedFailure(r *result.Result) bool {
 // bury the failure.
 func writeGeneratedFailure(w io.Writer, r *result.Result, o Options) error {
 	b := bufio.NewWriter(w)
-	p := &printer{b, o}
+	p := &printer{Writer: b, Options: o}
 	p.headline(r)
 	checks, omitted := decisiveChecks(r)
 	p.checks(r, checks)

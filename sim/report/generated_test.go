@@ -44,7 +44,7 @@ func reportOf(t *testing.T, format string, o report.Options, results ...*result.
 
 func TestGeneratedFailureHasOnlyItsFailureStepsAndCommand(t *testing.T) {
 	r := failedCluster(2)
-	require.Equal(t, `failed       cluster.yaml  seed 2  3.10  in 0s
+	require.Equal(t, `failed       cluster.yaml  seed 2  profile 3.10  in 0s
   failed       unmet at 1s
   failed       unmet at 2s
   failed       unmet at 3s

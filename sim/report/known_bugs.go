@@ -47,7 +47,7 @@ func (p *printer) replayCommand(r *result.Result, schedule string) {
 }
 
 func (p *printer) knownBug(sentence string, invariants ...string) {
-	line := fmt.Sprintf("%s (%s)", sentence, strings.Join(invariants, ", "))
+	line := fmt.Sprintf("%s (violates %s)", sentence, strings.Join(invariants, ", "))
 	fmt.Fprintf(p, "  %s\n", columns.Indent(clean(line), "    ", cmp.Or(p.Width, lineWidth)))
 }
 

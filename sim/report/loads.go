@@ -86,6 +86,15 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 	for _, text := range causes {
 		fmt.Fprintf(p, "  %s\n", p.wrapped(text, 4))
 	}
+	if !brief && slices.ContainsFunc(runs, hasUnappliedLimit) {
+		p.explain(aboutNotApplied)
+	}
+}
+
+func hasUnappliedLimit(r *result.Result) bool {
+	return slices.ContainsFunc(r.LoadDetails, func(l result.LoadDetail) bool {
+		return slices.ContainsFunc(l.Met, func(m result.Met) bool { return m.NotApplied })
+	})
 }
 
 // withLoads returns the runs that have counted the searches of their loads. A run whose process has crashed has not.
@@ -123,14 +132,14 @@ func hasOneExplainedCause(r *result.Result) bool {
 func causeLines(load string, runs []result.Searches, explained bool) (lines []string) {
 	counts := outcome.Of(runs...)
 	if !explained && counts.Causes() != (result.Causes{}) {
-		line := fmt.Sprintf("429s of load %q: %s", load, counts.ListCauses())
+		line := fmt.Sprintf("429s of load %q, by cause: %s", load, counts.ListCauses())
 		if counts.Retried429 > 0 { // Only the last attempt of a search has a cause.
 			line += fmt.Sprintf(", and %d retried", counts.Retried429)
 		}
 		lines = append(lines, line)
 	}
 	if causes := counts.ListErrors(); causes != "" {
-		lines = append(lines, fmt.Sprintf("errors of load %q: %s%s", load, causes, slowestError(runs)))
+		lines = append(lines, fmt.Sprintf("errors of load %q, by cause: %s%s", load, causes, slowestError(runs)))
 	}
 	return lines
 }
@@ -220,7 +229,7 @@ func metTexts(load string, runs []*result.Result) (texts []string) {
 
 	for _, m := range sums {
 		if m.Peak > 0 && m.Peak < m.NodeLimit {
-			m.Description += fmt.Sprintf(", peak %d", m.Peak)
+			m.Description += fmt.Sprintf(", peak usage %d", m.Peak)
 		}
 		if m.Monitored && !m.NotApplied {
 			m.Description += ", would throttle " + safetext.Count(m.WouldThrottle, "attempt")

@@ -19,6 +19,7 @@ const lineWidth = 120
 type printer struct {
 	io.Writer
 	Options
+	footnotes []footnote // those that it has written
 }
 
 // Write writes text after escaping anything that GitHub Actions would execute as a workflow command,

@@ -24,7 +24,7 @@ const tableWidth = 100
 // set, that text replaces everything but the requests.
 func Sizing(w io.Writer, r *result.Result, o Options) error {
 	s := new(*r.Sizing)
-	p := &printer{w, o}
+	p := &printer{Writer: w, Options: o}
 	s.Lines = slices.DeleteFunc(slices.Clone(s.Lines), func(l result.Line) bool { return l.Minor })
 	sentences := func(all []string) (lines []string) {
 		for _, sentence := range all {

@@ -172,8 +172,8 @@ func (p *printer) stepLines(rows []stepCells) (lines []string) {
 	for _, actionWidth := range slices.Compact(actionWidths) {
 		aligned := alignSteps(rows, actionWidth, width)
 		fits := overflowing(aligned, width) <= overflowing(lines, width)
-		// Beyond two fifths of the width, the results get so narrow that the column has to save a line.
-		asGood := len(aligned) == len(lines) && actionWidth <= width*2/5
+		// Beyond 45% of the width, the results get so narrow that the column has to save a line.
+		asGood := len(aligned) == len(lines) && actionWidth <= width*9/20
 		if lines == nil || (fits && (len(aligned) < len(lines) || asGood)) {
 			lines = aligned
 		}

@@ -154,7 +154,7 @@ func timelineCells(periods []result.Period, rows []timelineRow, shown searchColu
 		case row.searches.Sent > 0:
 			cells = append(cells, append(lead, shown.cells(row.searches)...))
 		case period.InFlight > 0:
-			cells = append(cells, []string{lead[0], fmt.Sprintf("%s (%d in flight)", lead[1], period.InFlight), ""})
+			cells = append(cells, []string{lead[0], fmt.Sprintf("%s (%s in flight)", lead[1], safetext.Count(period.InFlight, "search")), ""})
 		default:
 			cells = append(cells, []string{lead[0], lead[1] + " (" + noSearches + ")", ""})
 		}

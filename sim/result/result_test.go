@@ -14,7 +14,7 @@ func TestOrdersSaysWhatWasExecuted(t *testing.T) {
 	const (
 		noStall = "; timeouts not explored (see explore.stall)"
 		bounded = "; higher bounds not explored" + noStall
-		stopped = "; preemption bound not covered" + noStall
+		stopped = "; bound not covered" + noStall
 	)
 	type e = result.Exploration
 	rows := []struct {
@@ -32,7 +32,7 @@ func TestOrdersSaysWhatWasExecuted(t *testing.T) {
 		{&e{Schedules: 12, Complete: true, Preemptions: &one}, "all 12 schedules with up to 1 preemption" + bounded},
 		{&e{Schedules: 2, Complete: true, Preemptions: &none}, "all 2 schedules without preemptions" + bounded},
 		{&e{Schedules: 1_000_000, Preemptions: &two}, "stopped after 1,000,000 schedules" + stopped},
-		{&e{Schedules: 100, Drawn: true}, "100 schedules sampled from seed 7" + noStall},
+		{&e{Schedules: 100, Drawn: true}, "100 schedules sampled with seed 7" + noStall},
 	}
 	for _, row := range rows {
 		require.Equal(t, row.want, (&result.Result{Seed: 7, Exploration: row.exploration}).Orders())

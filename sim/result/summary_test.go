@@ -38,13 +38,13 @@ func TestTheSummarySaysWhatHappened(t *testing.T) {
 		{"a throttled search is counted against the wrong group, in 2 of 4,000 schedules", result.Result{Exploration: race()}, []result.Check{bug, forbidden}},
 		{"expected failure: a throttled search is counted against the wrong group", result.Result{}, []result.Check{bug}},
 		{"expected failure: a is 429, expected 200", result.Result{}, []result.Check{fails}},
-		{"known bug reproduced: " + merged + commas, result.Result{}, []result.Check{known("buckets_distinct", commas), fails}},
+		{"known bug reproduced: " + merged + splits, result.Result{}, []result.Check{known("buckets_distinct", commas), fails}},
 		{
-			"known bug reproduced: a search counts against the limit of another user or role, and a search runs without a permit, because " + commas,
+			"known bug reproduced: a search counts against the limit of another user or role, and a search runs without a permit, because " + splits,
 			result.Result{}, []result.Check{known("permits_required", commas), known("buckets_distinct", commas)},
 		},
 		{
-			"known bug reproduced: an earlier wording; also reproduced: " + merged + commas +
+			"known bug reproduced: an earlier wording; also reproduced: " + merged + splits +
 				"; expected failure: a throttled search is counted against the wrong group",
 			result.Result{}, []result.Check{known("principal_stays", "an earlier wording"), known("buckets_distinct", commas), bug},
 		},

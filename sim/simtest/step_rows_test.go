@@ -37,8 +37,8 @@ func TestFailedRunShowsItsSteps(t *testing.T) {
 
 			out := r.end()
 			require.Regexp(t, `0s +hold applier.published on d1\n`, out)
-			require.Regexp(t, `0s +search eu/first via m1 +`+test.first, out)
-			require.Regexp(t, `1s +search second via m1 +429 node limit[;\s]+search "eu/first" held the permit`, out)
+			require.Regexp(t, `0s +search "eu/first" via m1 +`+test.first, out)
+			require.Regexp(t, `1s +search "second" via m1 +429 node limit[;\s]+search "eu/first" held the permit`, out)
 		})
 	}
 }

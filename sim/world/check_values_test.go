@@ -33,7 +33,7 @@ func TestFinalExpectationMarksTheResponseOnWhichItFailed(t *testing.T) {
 		t.Run(expectation, func(t *testing.T) {
 			r := run(t, steps+"\nexpect:\n- "+expectation)
 			require.Equal(t, []string{"slow-one"}, r.Checks[len(r.Checks)-1].Responses.Items())
-			require.Contains(t, markedRow(t, r), "search slow-one")
+			require.Contains(t, markedRow(t, r), `search "slow-one"`)
 		})
 	}
 }

@@ -70,7 +70,7 @@ func TestStepsAfterSkippedFaultKeepTheirTimes(t *testing.T) {
 			require.Equal(t, check.Passed, r.Verdict, r.Summary)
 			require.Empty(t, r.Warnings)
 			last := r.StepRows[len(r.StepRows)-1]
-			require.Contains(t, last.Action, "search late")
+			require.Contains(t, last.Action, `search "late"`)
 			require.InDelta(t, 5, *last.At, 0.001)
 		})
 	}

@@ -41,7 +41,7 @@ groups: {g: {node_limit: 3, attribute: username}}
 load:
   ann: {user: "Lee, Ann", group: g, burst: 3, takes: 1s, via: c1}
   bo: {user: "Lee, Bo", group: g, burst: 3, takes: 1s, via: c1, from: 200ms}`)
-	require.Regexp(t, "^known bug reproduced: a user or role name leaves its node, .*; also reproduced: .* split on commas$", r.Summary)
+	require.Regexp(t, "^known bug reproduced: a user or role name leaves its node, .*; also reproduced: .* at a comma$", r.Summary)
 	var messages string
 	for _, c := range r.Checks {
 		messages += c.Message

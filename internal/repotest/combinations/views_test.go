@@ -183,7 +183,7 @@ func requireThrottledHaveCauses(t *testing.T, whose string, s result.Searches) {
 	require.Equal(t, s.Throttled(), s.Causes.NodeLimit+s.Causes.SharedLimit+s.Causes.OwnerUnavailable, whose)
 }
 
-// printedCauses reads the known causes from a line such as `429s of load "web": 3 node limit, 1 full pool`.
+// printedCauses reads the known causes from a line such as `429s of load "web", by cause: 3 node limit, 1 full pool`.
 func printedCauses(t *testing.T, text, load string) (c result.Causes) {
 	_, line, _ := strings.Cut(text, fmt.Sprintf("429s of load %q: ", load))
 	line, _, _ = strings.Cut(line, "\n")

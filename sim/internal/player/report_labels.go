@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// namedChanges is how many changes the label of a period names before it says "N more".
+	// namedChanges is how many changes the label of a period names before it says "N more changes".
 	namedChanges = 3
 	// longMention is the length above which a brief label does not repeat the text of a change.
 	longMention = 20
@@ -35,7 +35,7 @@ type mention struct {
 	earlier              bool // The change began in an earlier period.
 }
 
-// next returns the label of the period from..until, such as "crash of d1; web starts". The label
+// next returns the label of the period from..until, such as `crash of d1; load "web" starts`. The label
 // first names the faults and configuration changes of the period or, if there are none, the faults
 // that have just ended. It then names the loads that start or end, and the rates of ramps.
 //
@@ -44,7 +44,7 @@ func (l *labeler) next(from, until time.Duration, merged bool) (label, brief str
 	mentions := l.mentions(from, until)
 	var more []string
 	if len(mentions) > namedChanges {
-		more = append(more, fmt.Sprintf("%d more", len(mentions)-namedChanges))
+		more = append(more, safetext.Count(len(mentions)-namedChanges, "more change"))
 		mentions = mentions[:namedChanges]
 	}
 
@@ -71,7 +71,7 @@ func (l *labeler) next(from, until time.Duration, merged bool) (label, brief str
 	join := func(texts []string) string {
 		text := cmp.Or(strings.Join(append(texts, more...), "; "), "start")
 		if merged {
-			return "merged: " + text
+			return "at various times: " + text
 		}
 		return text
 	}

@@ -30,9 +30,9 @@ func (p *Player) loadChanges(ofSteps []change) (all []change) {
 	for i := range f.Load {
 		l := &f.Load[i]
 		start, length := time.Duration(l.From), lengthOf(f, l)
-		add(ofLoad, start, l.Name+" starts")
+		add(ofLoad, start, fmt.Sprintf("load %q starts", l.Name))
 		if length > 0 && start+length < p.horizonFor(l, loadsEnd, ofSteps) {
-			add(ofLoad, start+length, l.Name+" ends")
+			add(ofLoad, start+length, fmt.Sprintf("load %q ends", l.Name))
 		}
 
 		slopes := l.Slopes()

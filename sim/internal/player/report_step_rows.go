@@ -101,11 +101,15 @@ func (p *Player) rowText(a *scenario.Action) string {
 	return strings.Join(words, " ")
 }
 
-// actionText is like [scenario.Action.String], but omits the quotes that only YAML needs, as around off.
+// actionText is like [scenario.Action.String], but quotes a name for the reader's sake, and not because YAML needs it.
 func actionText(a *scenario.Action) string {
 	name := subjectOf(a)
 	if name == "" {
 		return a.String()
+	}
+	// These name a step. Without quotes, a name such as "first" or "rejected" would read as part of the sentence.
+	if a.Search != nil || a.OpenPit != nil || a.GetGroups != nil || a.End != nil {
+		return fmt.Sprintf("%s %q", a.Name(), name)
 	}
 	return a.Name() + " " + safetext.Name(name)
 }

@@ -39,13 +39,13 @@ func TestEndOfTheLastLoadStartsAPeriodIfTheRunGoesOn(t *testing.T) {
 	}{
 		{
 			"a fault outlasts the load", steady + "steps: [{at: 1s, delay: applier.notify, node: m1, for: 10s}]",
-			[]string{"0..1 start", "1..4 delay at applier.notify on m1", "4..11 delay at applier.notify on m1; web ends"},
+			[]string{"0..1 start", "1..4 delay at applier.notify on m1", "4..11 delay at applier.notify on m1; load \"web\" ends"},
 		},
 		{
 			"a fault ends with the run", steady + "steps: [{at: 1s, delay: applier.notify, node: m1}]",
 			[]string{"0..1 start", "1..4 delay at applier.notify on m1"},
 		},
-		{"a step follows a ramp", ramp + "steps: [{at: 9s, search: s}]", []string{"0..4 web 2/s", "4..9 web ends"}},
+		{"a step follows a ramp", ramp + "steps: [{at: 9s, search: s}]", []string{"0..4 web 2/s", "4..9 load \"web\" ends"}},
 		{"nothing follows a ramp", ramp, []string{"0..4 web 2/s"}},
 	} {
 		require.Equal(t, row.want, periodsOf(t, row.text), row.name)

@@ -35,7 +35,7 @@ func (l *Log) Responded(a *scenario.Action, sent time.Duration, answer any, chec
 func contentOf(answer any, checked func(counter string) bool) (scenario.Answer, string) {
 	switch r := answer.(type) {
 	case scenario.GroupsAnswer:
-		return r.Answer, "found " + cmp.Or(safetext.List(r.Groups, maxNames), "no group")
+		return r.Answer, "groups found: " + cmp.Or(safetext.List(r.Groups, maxNames), "none")
 	case scenario.StatsAnswer:
 		return r.Answer, describeStats(&r, checked)
 	case scenario.PointAnswer:
@@ -167,7 +167,7 @@ func causeOf(o outcome.Outcome) string {
 func (r *SearchResponse) shortcomings() string {
 	var clauses []string
 	if r.Shards.Successful < r.Shards.Total {
-		clauses = append(clauses, fmt.Sprintf("only %d of %d shards", r.Shards.Successful, r.Shards.Total))
+		clauses = append(clauses, fmt.Sprintf("results from only %d of %d shards", r.Shards.Successful, r.Shards.Total))
 	}
 	if r.Clusters.Skipped > 0 {
 		clauses = append(clauses, safetext.Count(r.Clusters.Skipped, "cluster")+" skipped")

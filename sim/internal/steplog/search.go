@@ -87,7 +87,7 @@ func (a *admission) observe(e *history.Event, h *holders, current *lag) {
 		if e.Detail == "" {
 			a.miscounted = "not counted in total_throttled"
 		} else if e.Detail != e.Group {
-			a.miscounted = "counted on " + e.Detail
+			a.miscounted = "counted in total_throttled of " + e.Detail
 		}
 	}
 }
@@ -124,7 +124,7 @@ func (s *search) describe(r *repetition) {
 	}
 	// A row stands where its step first started, so a bracket says nothing about a later lag.
 	if own.lag != nil && own.lag.from.position > s.step.position {
-		clauses = append(clauses, "in the lag")
+		clauses = append(clauses, "during the registration lag")
 	}
 	r.facts = join(clauses...)
 }
@@ -145,11 +145,11 @@ func (a *admission) whyNoPermit(s *search) []string {
 	case a.throttled:
 		return []string{join(a.holders...), a.miscounted}
 	case a.monitored:
-		return []string{fmt.Sprintf("no permit: group %q only monitors", a.group), join(a.holders...)}
+		return []string{fmt.Sprintf("ran without a permit, because group %q is in monitor mode", a.group), join(a.holders...)}
 	case !served: // It may have failed before it reached the throttle.
 		return nil
 	case a.limited:
-		return []string{fmt.Sprintf("no permit: limit of group %q not applied", a.group)}
+		return []string{fmt.Sprintf("ran without a permit; the node skipped the limit of group %q", a.group)}
 	case ungrouped && named != "" && named != cluster.DefaultGroupID:
 		clause := fmt.Sprintf("%s did not know group %q", a.node, named)
 		if s.groupWasPut {
@@ -157,7 +157,7 @@ func (a *admission) whyNoPermit(s *search) []string {
 		}
 		return []string{clause}
 	case ungrouped:
-		return []string{"no group"}
+		return []string{"in no workload group"}
 	}
 	return []string{fmt.Sprintf("group %q has no limit", a.group)}
 }
@@ -166,7 +166,7 @@ func (a *admission) whyNoPermit(s *search) []string {
 func (a *admission) describePart() string {
 	where := "in a nested search"
 	if _, alias, remote := strings.Cut(a.name, "@"); remote {
-		where = "on " + alias
+		where = fmt.Sprintf("on cluster %q", alias)
 	}
 	switch {
 	case a.throttled:

@@ -95,7 +95,7 @@ func (ts *tallies) describe(repeated bool) (texts []string) {
 		case t.count == 1:
 			head += "; sent at " + filetime.Format(t.first)
 		default:
-			head += "; the first at " + filetime.Format(t.first)
+			head += "; first sent at " + filetime.Format(t.first)
 		}
 		texts = append(texts, join(head, t.noResponseReason, t.describePermit(), t.facts, t.describeDetail()))
 	}
@@ -111,7 +111,7 @@ func (t *tally) describePermit() string {
 
 func (t *tally) describeDetail() string {
 	if t.detailVaries && t.lastDetail != "" {
-		return "last: " + t.lastDetail
+		return "last response: " + t.lastDetail
 	}
 	return t.lastDetail
 }

@@ -52,7 +52,7 @@ func (w wording) outdatedLimits(all []*outdatedLimit) (notes []string) {
 			otherNodes = append(otherNodes, o.node)
 			continue
 		}
-		text := fmt.Sprintf("%s used an outdated limit of %s %s: %v instead of %v",
+		text := fmt.Sprintf("%s used an outdated limit of group %q %s: %v instead of %v",
 			o.node, w.group(o.group), w.span(o.span), o.old, o.newer[0])
 		if len(o.newer) > 1 {
 			text += ", and later of " + o.newer[1].String()

@@ -1,0 +1,36 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/wlmsim/wlmsim/sim/columns"
+)
+
+// A footnote explains a word or a notation for readers who have not read the manual.
+type footnote string
+
+const (
+	aboutOutcomes footnote = "Each row is an outcome: the values that the file observes, the number of schedules that gave them, " +
+		"and the fewest preemptions that it took. A schedule is one order of the threads' steps. " +
+		"A preemption stops a thread that could continue, and runs another."
+	aboutRequired   footnote = `"required" marks an outcome that the file expects in at least one schedule.`
+	aboutOtherBugs  footnote = `A row of "-" is a known bug for which the report has a schedule, but not that schedule's outcome.`
+	aboutNotApplied footnote = `"not applied" means that the node let the search skip its group's limit, ` +
+		"for example because workload management was off, or a per-user limit found no user."
+	aboutSchedules footnote = `A schedule lists threads in the order in which they ran: "a×2" is two steps of thread a.`
+	aboutMessages  footnote = `In a schedule, "m1>d1.raft" is the delivery of a Raft message from m1 to d1.`
+	aboutSteps     footnote = `"1/2" means 1 of 2 permits in use. "v1" is a version of the cluster state.`
+	aboutAttempts  footnote = "These lines count every request that got 429, even if its client retried it or never saw the " +
+		"response. The table counts each search once, by its final result."
+)
+
+// explain writes a footnote, unless the report already has it.
+func (p *printer) explain(f footnote) {
+	if slices.Contains(p.footnotes, f) {
+		return
+	}
+	p.footnotes = append(p.footnotes, f)
+	fmt.Fprintf(p, "  %s\n", columns.Indent("("+string(f)+")", "  ", cmp.Or(p.Width, lineWidth)))
+}
