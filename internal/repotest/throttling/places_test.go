@@ -164,7 +164,7 @@ func (a api) send(method, path, body string) (status int, response string) {
 func (a api) create(members string) {
 	status, response := a.send(http.MethodPut, "",
 		`{"name":"g","resiliency_mode":"enforced","resource_limits":{"cpu":0.1},"throttling":{`+members+`}}`)
-	assert.Equal(a.t, http.StatusOK, status, "see coordinator/rest/group.go and cluster/dimension.go: %s", response)
+	assert.Equal(a.t, http.StatusOK, status, "see coordinator/rest/wlm_group.go and cluster/dimension.go: %s", response)
 }
 
 func (a api) update(members string) (status int) {

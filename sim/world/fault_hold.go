@@ -7,7 +7,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/internal/filetime"
+	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/player"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -90,5 +92,68 @@ func (g *holdGap) reportReturn(p *player.Player, name string) {
 	if _, leftOut := g.down.LoadAndDelete(name); leftOut {
 		p.ReportIncomplete(g.step, fmt.Errorf(
 			"node %s returned at %s, and is not held; set by to delay a node across restarts", name, filetime.Format(p.Now())))
+	}
+}
+
+// holdStep blocks the node's goroutines that reach d.Step, until the fault ends.
+func (inc *incarnation) holdStep(d *scenario.Delay, gap *holdGap, effect *player.Effect) error {
+	m := inc.m
+	injected := &delay{node: m.name, step: d.Step, filter: m.w.player.FilterOf(d), heldOn: inc, gap: gap, effect: effect}
+	resume := injected.endDueHolds()
+	defer resume()
+	if err := inc.node.Holds().Hold(d.Step, injected.filter); err != nil {
+		return err
+	}
+	since := time.Now()
+	m.cluster.startDelay(injected, d, func() {
+		m.w.holders.Resuming(heldAt(d.Step, m.name), since)
+		m.cluster.endHold(injected)
+		inc.node.Holds().ReleaseOne(d.Step, injected.filter)
+	})
+	return nil
+}
+
+// endHold unregisters a fault that blocks goroutines, just before the caller releases them. If it
+// is blocking any, endHold records that the fault had an effect, so that the run does not warn that
+// it did nothing.
+func (sc *scenarioCluster) endHold(d *delay) {
+	if slices.ContainsFunc(d.heldOn.node.Holds().Parked(d.step), d.filter.Matches) {
+		d.effect.Hit()
+	}
+	sc.delays.Remove(d)
+	d.tellHoldEnds()
+}
+
+// holdsOf returns the holds of a step that are in force on this node.
+func (inc *incarnation) holdsOf(step probe.Step) (holds []*delay) {
+	for _, d := range inc.m.cluster.delays.List() {
+		if d.heldOn == inc && d.step == step {
+			holds = append(holds, d)
+		}
+	}
+	return holds
+}
+
+// releaseStep ends all holds of a step, and reports whether there was one.
+func (inc *incarnation) releaseStep(step probe.Step) bool {
+	m := inc.m
+	m.w.record.addUnchecked(history.Event{
+		Kind: history.FaultEnd, Node: m.name, Detail: "hold " + string(step), Fault: history.FaultKind(step).On(m.name),
+	})
+	m.w.player.StepLog.Released(m.name, step)
+	for _, d := range inc.holdsOf(step) {
+		m.cluster.endHold(d)
+	}
+	return inc.node.Holds().Release(step)
+}
+
+// releaseHolds ends the holds of all nodes. Unlike after [world.releaseAll], steps can be held again.
+func (w *world) releaseHolds() {
+	for _, inc := range running(w.everyMember()) {
+		if holds := inc.node.Holds(); holds != nil {
+			for _, step := range holds.Active() {
+				inc.releaseStep(step)
+			}
+		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/internal/player"
 	"github.com/wlmsim/wlmsim/sim/internal/runlimit"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -97,4 +98,29 @@ func (m *member) awaitsChange(latest *commit) bool {
 	}
 	dueSince := max(m.versionAtStop.Load(), latest.membersVersion)
 	return listed && latest.state.Version() <= dueSince+updatesBeforeRemoval
+}
+
+// applyClusterDelays activates the delays that the file lists under "cluster.delays", which last
+// for the whole run. It also tells the invariant checks about these delays and about the network's
+// latency and loss, so that they do not report the resulting late messages as violations.
+func (sc *scenarioCluster) applyClusterDelays() {
+	configured := func(f history.Fault) { sc.tellChecks(history.Event{Kind: history.Configured, Fault: f}) }
+	sc.stateDelays = stateDelaysOf(sc.file)
+	configured(linkFaultType(&sc.file.Cluster.Network))
+	for step, by := range sc.file.Cluster.Delays {
+		configured(history.Fault{Kind: history.FaultKind(step)})
+		sc.delays.Add(&delay{node: scenario.All, step: probe.Step(step), by: by, effect: &player.Effect{}})
+		sc.mayDelaySteps = true
+	}
+}
+
+// warnOfUnusedDelays adds a warning for each entry of the file's "cluster.delays" that never
+// delayed a goroutine.
+func (sc *scenarioCluster) warnOfUnusedDelays() {
+	for _, d := range sc.delays.List() {
+		if d.node == scenario.All && (d.by.Max == 0 || !d.effect.WasHit()) {
+			path := "cluster.delays." + string(d.step)
+			sc.w.player.Warn(path, "%s had no effect: nothing waited at this step; if that is intended, use a delay step with allow_no_effect: true", path)
+		}
+	}
 }

@@ -4,60 +4,12 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/wlmsim/wlmsim/internal/groupstats"
 	"github.com/wlmsim/wlmsim/sim/check"
-	"github.com/wlmsim/wlmsim/sim/netsim"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
-
-// facts collects what the invariant checks need at the end of a run, besides the events. That
-// includes the counters of all nodes (also from before their restarts) and their final cluster
-// states. took is how long the cluster needed to become consistent and idle, and unsettled is the
-// error if it did not.
-func (sc *scenarioCluster) facts(took time.Duration, unsettled error) *check.Facts {
-	sc.w.player.ResolveReceipts()
-	f := &check.Facts{
-		Incarnations: []check.Incarnation{}, States: []check.NodeState{}, Operations: sc.groupOps.list(),
-		Settle: &check.Settle{Bound: sc.settleBound(), Took: took, Err: unsettled},
-	}
-	for _, m := range sc.members.List() {
-		for _, inc := range m.all() {
-			f.Incarnations = append(f.Incarnations, countersOf(inc))
-		}
-	}
-	for _, inc := range running(sc.expectedMembers()) {
-		f.States = append(f.States, check.NodeState{Node: inc.m.name, State: inc.node.State()})
-	}
-	f.MultiSearches = sc.w.player.MultiSearches()
-	// The wiretap covers the traffic of all clusters, so only the local one reports its findings.
-	var wiretap *netsim.Search
-	if sc.remote == nil {
-		wiretap = sc.w.wiretap
-	}
-	f.Wire = sc.w.player.Principals.Sightings(wiretap, time.Now().Add(-sc.w.player.Now()))
-	return f
-}
-
-// countersOf returns the permits, statistics and search outcomes of one instance of a node, for the
-// invariant checks.
-func countersOf(inc *incarnation) check.Incarnation {
-	stats, err := inc.node.Throttle().Stats(nil)
-	return check.Incarnation{
-		Node:          inc.m.name,
-		Number:        inc.number,
-		Running:       inc.node.Coordinator().Running(),
-		Entries:       inc.node.Throttle().Entries(),
-		Permits:       inc.node.Throttle().Permits(),
-		ReleasedAgain: inc.node.Throttle().ReleasedAgain(),
-		Stats:         stats,
-		StatsErr:      err,
-		Outcomes:      inc.node.Coordinator().Outcomes(),
-		IdleBuckets:   inc.idleBuckets,
-	}
-}
 
 // judge completes the result at the end of a run, with the verdicts of the invariants and
 // expectations, the counters and the warnings.
