@@ -276,7 +276,7 @@ func TestFineSchedulesRaiseNoFalseAlarm(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := explore(t, interleave.Options{Schedules: 600}, body)
-			require.Regexp(t, `(?s)^no failure found in \d+ schedules .*\nOf those, \d{2,} were random.*`, o.log, o.failure)
+			require.Regexp(t, `(?s)^no failure found in \d+ schedules .*\nOf those, \d{2,} were random`, o.log, o.failure)
 		})
 	}
 }
@@ -297,7 +297,7 @@ func TestStepsOfFineSchedulesBringNoLimitCloser(t *testing.T) {
 		})
 		assert.NoError(t, ctx.Err())
 	})
-	require.Regexp(t, `(?s)^no failure found in 20 schedules .*\nOf those, [1-9]\d* were random.*`, o.log, o.failure)
+	require.Regexp(t, `(?s)^no failure found in 20 schedules .*\nOf those, [1-9]\d* were random`, o.log, o.failure)
 }
 
 func TestFineSchedulesDoNotPreemptExcludedPackages(t *testing.T) {
@@ -310,7 +310,7 @@ func TestFineSchedulesDoNotPreemptExcludedPackages(t *testing.T) {
 	}
 	explore(t, interleave.Options{Packages: []string{own + "/..."}}, body).requireFailure("failed assertion")
 	o := explore(t, interleave.Options{Packages: []string{own}}, body)
-	require.Regexp(t, `(?s)Of those, 1000 were random.*`, o.log, o.failure)
+	require.Contains(t, o.log, "Of those, 1000 were random", o.failure)
 }
 
 // A parallel test that waited for the lock would stop its own controller.
@@ -330,7 +330,7 @@ func TestFineSchedulesDoNotPreemptTheHolderOfAnOutsideLock(t *testing.T) {
 			}
 		})
 	})
-	require.Regexp(t, `(?s)Of those, 1000 were random.*`, o.log, o.failure)
+	require.Contains(t, o.log, "Of those, 1000 were random", o.failure)
 	require.False(t, observed.Load())
 	require.Regexp(t, `(?s)Not explored.*under a lock from outside the body`, o.log)
 	require.NotContains(t, explore(t, interleave.Options{Schedules: 100}, correct).log, "outside the body")
@@ -343,7 +343,7 @@ func TestFineSchedulesCountWithinTheBudget(t *testing.T) {
 			runs++
 			waitWithoutLoop(t, true)
 		})
-		require.Regexp(t, fmt.Sprintf(`(?s)in %d schedules .*\nOf those, %d were random.*`, budget, budget/10), o.log, o.failure)
+		require.Regexp(t, fmt.Sprintf(`(?s)in %d schedules .*\nOf those, %d were random`, budget, budget/10), o.log, o.failure)
 		require.Equal(t, 1+budget, runs, "one run before the search does what a process does only once")
 	}
 }
@@ -370,7 +370,7 @@ func TestAFineFailureThatDoesNotRepeatIsDroppedAndNamed(t *testing.T) {
 			})
 			require.Empty(t, o.failure)
 			require.Regexp(t, `warning: a fine schedule was dropped, .*\n.*only once\n  WLMSIM_SCHEDULE='fine\d+`, o.log)
-			require.Regexp(t, `(?s)Of those, 999 were random.*.*Not explored.*fine schedules that failed and were dropped \(1\)`, o.log)
+			require.Regexp(t, `(?s)Of those, 999 were random.*Not explored.*fine schedules that failed and were dropped \(1\)`, o.log)
 		})
 	}
 }
@@ -426,7 +426,7 @@ func manyCalls(t testing.TB) {
 func TestManyLibraryCallsAreNoLivelock(t *testing.T) {
 	options := interleave.Options{Schedules: 20, MaxSteps: 200}
 	o := explore(t, options, manyCalls)
-	require.Regexp(t, `(?s)^no failure found in 20 schedules .*\nOf those, [1-9]\d* were random.*`, o.log, o.failure)
+	require.Regexp(t, `(?s)^no failure found in 20 schedules .*\nOf those, [1-9]\d* were random`, o.log, o.failure)
 
 	kind, warnings := interleave.ExploreWithFreeYields(t, options, 10, manyCalls)
 	require.Empty(t, kind)
@@ -469,7 +469,7 @@ func TestLongFineSchedulesEndTheSampleEarly(t *testing.T) {
 		rand.Int() // Random values keep the search going.
 		manyCalls(t)
 	})
-	require.Regexp(t, `(?s)^no failure found in \d+ schedules .*\nOf those, [1-9] were random.*`, o.log, o.failure)
+	require.Regexp(t, `(?s)^no failure found in \d+ schedules .*\nOf those, [1-9] were random`, o.log, o.failure)
 }
 
 func TestAPassNamesDueTimers(t *testing.T) {

@@ -48,4 +48,5 @@ func TestPassSaysWhetherItLeftOutSinglePreemptions(t *testing.T) {
 	})
 	require.Contains(t, exhausted.log, "is covered", exhausted.failure)
 	require.NotContains(t, exhausted.log, "single preemption")
+	require.NotContains(t, exhausted.log, "stays paused")
 }

@@ -22,8 +22,8 @@ const (
 	aboutSchedules footnote = `A schedule lists threads in the order in which they ran: "a×2" is two steps of thread a.`
 	aboutMessages  footnote = `In a schedule, "m1>d1.raft" is the delivery of a Raft message from m1 to d1.`
 	aboutSteps     footnote = `"1/2" means 1 of 2 permits in use. "v1" is a version of the cluster state.`
-	aboutAttempts  footnote = "These lines count every request that got 429, even if its client retried it or never saw the " +
-		"response. The table counts each search once, by its final result."
+	aboutAttempts  footnote = "These lines also count the 429s that a client retried or never saw. " +
+		"The table counts each search once, by its final result."
 )
 
 // explain writes a footnote, unless the report already has it.

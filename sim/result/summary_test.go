@@ -18,6 +18,7 @@ func TestTheSummarySaysWhatHappened(t *testing.T) {
 	bug := one(check.ExpectedFailure, "rejection_attribution", "a rejection was counted on another group: …", "x y")
 	fails := one(check.ExpectedFailure, "fails a == 200", "a is 429, expected 200", "")
 	const commas, merged = "names are joined and split on commas", "a search counts against the limit of another user or role, because "
+	const splits = "the node splits a name at a comma"
 	known := func(invariant, why string) result.Check {
 		return result.Check{Result: check.Result{Verdict: check.ExpectedFailure, Name: invariant, KnownBugs: check.ListOf(why)}}
 	}

@@ -269,7 +269,7 @@ func TestNodeWithASmallLimiterLosesNoSamples(t *testing.T) {
 		n.Search(slow)
 		n.Search(slow)
 	})
-	require.Regexp(t, `(?s)no failure found in 100 schedules .*\nOf those, 10 were random.*`, f.log, f.text)
+	require.Regexp(t, `(?s)no failure found in 100 schedules .*\nOf those, 10 were random`, f.log, f.text)
 	require.LessOrEqual(t, unsampled, 46, "the first schedule, and half of the other 90")
 }
 
@@ -294,7 +294,7 @@ func TestNodeSuspensionInASpinLockIsNoLivelock(t *testing.T) {
 	}
 	f := exploreWithoutSamples(t, interleave.Options{Schedules: 20, MaxSteps: 1000}, spinning, threeQuickSearches)
 	require.Empty(t, f.text)
-	require.Regexp(t, `(?s)at up to 0 of its steps`, f.log)
+	require.Contains(t, f.log, "at up to 0 of its steps")
 	require.Contains(t, f.log, "only sampled:\n  - some schedules with a single preemption (raise Options.Schedules)")
 	require.NotContains(t, f.log, "warning")
 }

@@ -110,7 +110,7 @@ func TestNoteWhenAShortPartitionLosesARequest(t *testing.T) {
 			requireNote(t, fmt.Sprintf(`
 cluster: {failure_detection: %s, managers: 1, data: 2, coordinators: 1}
 groups: {g: {shared_limit: 1}}
-steps: [%s, {at: 35s, search: last, group: g}]`, row.detection, row.steps), "wait for the partition to heal", row.want)
+steps: [%s, {at: 35s, search: last, group: g}]`, row.detection, row.steps), "was lost in a partition", row.want)
 		})
 	}
 }

@@ -181,8 +181,8 @@ func TestSlowLinksFailOnlyUnderFastDetection(t *testing.T) {
 	const slowManagers = "link: [m1, m2, m3], latency: 700ms"
 	for _, row := range []struct{ detection, fault, change, note string }{
 		{"fast", slowDataNode, "d1 removed (fast detection)", "a running node was taken for dead"},
-		{"fast", slowManagers, "m1 deposed (fast detection)", "a running leader was deposed"},
-		{"fast", "pause: m1", "m1 deposed (fast detection)", "a running leader was deposed"},
+		{"fast", slowManagers, "m1 deposed as leader (fast detection)", "a running leader was deposed"},
+		{"fast", "pause: m1", "m1 deposed as leader (fast detection)", "a running leader was deposed"},
 		{"fast", "crash: m1", "", ""},
 		{"opensearch", slowDataNode, "", ""},
 		{"opensearch", slowManagers, "", ""},

@@ -105,7 +105,7 @@ func checkViewsOfRun(t *testing.T, v variant, cause string, args ...string) {
 	require.EqualValues(t, 6, r.Groups["g"].Throttled)
 	for name, throttled := range map[string]int{"plain": 3, "multi": 2} {
 		require.Regexp(t, fmt.Sprintf(`\n  %s +%d +2 +%d `, name, 2+throttled, throttled), text)
-		require.Contains(t, text, fmt.Sprintf("429s of load %q: %d %s\n", name, throttled, cause))
+		require.Contains(t, text, fmt.Sprintf("429s of load %q, by cause: %d %s\n", name, throttled, cause))
 		load := r.Loads[name]
 		require.Equal(t, []int{2 + throttled, 2, throttled}, []int{load.Sent, load.Served, load.Throttled()}, name)
 		require.Equal(t, causes(throttled), load.Causes, name)
@@ -185,7 +185,7 @@ func requireThrottledHaveCauses(t *testing.T, whose string, s result.Searches) {
 
 // printedCauses reads the known causes from a line such as `429s of load "web", by cause: 3 node limit, 1 full pool`.
 func printedCauses(t *testing.T, text, load string) (c result.Causes) {
-	_, line, _ := strings.Cut(text, fmt.Sprintf("429s of load %q: ", load))
+	_, line, _ := strings.Cut(text, fmt.Sprintf("429s of load %q, by cause: ", load))
 	line, _, _ = strings.Cut(line, "\n")
 	for label, count := range map[string]*int{
 		"node limit": &c.NodeLimit, "shared limit": &c.SharedLimit, "owner unavailable": &c.OwnerUnavailable,

@@ -379,7 +379,7 @@ test('notes follow the checks without the name of the file, and warnings stay', 
 test('a file without loads begins with its steps, and has one clock', async (t) => {
   const page = await open(t, 'raised');
   assert.equal(await page.locator('h2').first().innerText(), 'Steps');
-  assert.match(await page.locator('#step-rows tbody tr').first().innerText(), /^1 s\s+search a as al via \w+\s+200/);
+  assert.match(await page.locator('#step-rows tbody tr').first().innerText(), /^1 s\s+search "a" as al via \w+\s+200/);
   assert.equal(await page.locator('#steps .n').first().innerText(), '1.000');
   assert.equal(await page.locator('#overview canvas').count(), 0);
 });

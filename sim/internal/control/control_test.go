@@ -330,7 +330,7 @@ func TestWatchLogsALoadOnlyWhenItsOutcomesChange(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 		for _, want := range []string{`served\. .* 1 served`, `served, errors\. .* 6 served, .* 1 error$`, `served\. .* 2 errors`} {
-			require.Regexp(t, `^load "l": recent outcomes: `+want, <-lines)
+			require.Regexp(t, `^load "l": recent outcomes \(at most 10s old\): `+want, <-lines)
 		}
 		require.Empty(t, lines)
 
