@@ -235,7 +235,7 @@ func metTexts(load string, runs []*result.Result) (texts []string) {
 			m.Description += ", would throttle " + safetext.Count(m.WouldThrottle, "attempt")
 		}
 		if len(sums) > 1 {
-			m.Description += " (" + safetext.Count(m.Attempts, "attempt") + ")"
+			m.Description += " (for " + safetext.Count(m.Attempts, "attempt") + ")"
 		}
 		texts = append(texts, m.Description)
 	}

@@ -73,6 +73,11 @@ func (p *printer) timeline(r *result.Result) {
 		return
 	}
 
+	p.timelineTable(r, periods)
+	p.explain(aboutTimeline)
+}
+
+func (p *printer) timelineTable(r *result.Result, periods []result.Period) {
 	rows := p.timelineRows(r)
 	var leads []string
 	var searches [][]result.Searches

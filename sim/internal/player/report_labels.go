@@ -71,7 +71,7 @@ func (l *labeler) next(from, until time.Duration, merged bool) (label, brief str
 	join := func(texts []string) string {
 		text := cmp.Or(strings.Join(append(texts, more...), "; "), "start")
 		if merged {
-			return "at various times: " + text
+			return "combined periods: " + text
 		}
 		return text
 	}
@@ -180,8 +180,8 @@ func (s *bundle) mention(from time.Duration) mention {
 		m.suffix += " pending"
 		m.briefSuffix = " pending"
 	}
-	if s.isPending() && s.to != forever && s.times == 1 {
-		m.suffix += " for " + scenario.Duration((s.to - s.from).Round(100*time.Millisecond)).String()
+	if s.isPending() && s.to != forever && s.times == 1 { // The status comes last, because the wait precedes it.
+		m.suffix = " pending for " + scenario.Duration((s.to - s.from).Round(100*time.Millisecond)).String() + s.note
 	}
 	return m
 }

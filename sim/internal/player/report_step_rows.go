@@ -82,7 +82,7 @@ func (p *Player) rowText(a *scenario.Action) string {
 	case a.Fail != nil:
 		words = append(words, "on "+a.Fail.Node)
 	case a.Link != nil:
-		addIf(a.Link.Loss > 0, "loss=%v", a.Link.Loss)
+		addIf(a.Link.Loss > 0, "loss=%.10g%%", 100*a.Link.Loss)
 		addIf(a.Link.Latency != nil, "latency=%v", written{a.Link.Latency})
 		addIf(a.Link.OneWay, "one_way")
 	case a.Crash != nil:
