@@ -57,7 +57,7 @@ test('the tables of profiles are accessible, and do not widen the page of a phon
 
 test('a headline states the bug once, and links to the same run under the other profile', async () => {
   await open('review', '#run=1');
-  assert.match(await page.innerText('h1'), /^Passed, and reproduced a known bug:\s+A search over the limit is admitted, [^\n]*cannot count it\.$/);
+  assert.match(await page.innerText('h1'), /^Passed, and reproduced a known bug:\s+A search over the limit is admitted, [^\n]*is being changed\.$/);
 
   await open('review', '#run=7');
   assert.doesNotMatch(await page.innerText('h1'), /does not merge/);
