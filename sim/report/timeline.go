@@ -75,6 +75,9 @@ func (p *printer) timeline(r *result.Result) {
 
 	p.timelineTable(r, periods)
 	p.explain(aboutTimeline)
+	if slices.ContainsFunc(periods, func(period result.Period) bool { return strings.Contains(period.Brief, " ...") }) {
+		p.explain(aboutShortened)
+	}
 }
 
 func (p *printer) timelineTable(r *result.Result, periods []result.Period) {

@@ -209,7 +209,7 @@ func TestDriveFailsIfTheBodyDoesNotReturn(t *testing.T) {
 	var panicked *world.PanicError
 	require.ErrorAs(t, err, &panicked)
 	require.Equal(t, cause, panicked.Value)
-	require.Contains(t, panicked.Stack, "drive_test.go")
+	require.Contains(t, panicked.Stack, "run_drive_test.go")
 
 	limit := func(o *world.Options) { o.Limit = time.Minute }
 	_, err = drive(t, "seed: 1", func(c *world.Cluster) { <-c.Context().Done() }, limit)

@@ -221,7 +221,7 @@ for (const kind of ['commas', 'live']) {
 
 test('the start of a load is marked like a fault', async (t) => {
   const page = await open(t, 'owner');
-  assert.match(await page.innerText('#changes'), /a starts, at 2 s/);
+  assert.match(await page.innerText('#changes'), /load "a" starts, at 2 s/);
 });
 
 test('a long hang is explained, and its latency chart has readable labels and a gap', async (t) => {

@@ -71,7 +71,7 @@ func (l *labeler) next(from, until time.Duration, merged bool) (label, brief str
 	join := func(texts []string) string {
 		text := cmp.Or(strings.Join(append(texts, more...), "; "), "start")
 		if merged {
-			return "combined periods: " + text
+			return "in parts of this period: " + text
 		}
 		return text
 	}
@@ -178,7 +178,7 @@ func (s *bundle) mention(from time.Duration) mention {
 	m.briefSuffix = m.suffix
 	if s.isPending() {
 		m.suffix += " pending"
-		m.briefSuffix = " pending"
+		m.briefSuffix = " still pending"
 	}
 	if s.isPending() && s.to != forever && s.times == 1 { // The status comes last, because the wait precedes it.
 		m.suffix = " pending for " + scenario.Duration((s.to - s.from).Round(100*time.Millisecond)).String() + s.note
@@ -187,7 +187,7 @@ func (s *bundle) mention(from time.Duration) mention {
 }
 
 // abbreviation returns the first words of a long text, as few as tell it from the other texts. That
-// is usually the kind of the fault, such as "partition".
+// is usually the kind of the fault, such as "partition ...".
 func abbreviation(text string, others []string) string {
 	words := strings.Fields(text)
 	if len(text) <= longMention || strings.ContainsAny(words[0], "0123456789") { // A node's name is no kind.
@@ -199,10 +199,7 @@ func abbreviation(text string, others []string) string {
 		if slices.ContainsFunc(others, sharesStart) {
 			continue
 		}
-		if n > 1 {
-			start += " ..."
-		}
-		return start
+		return start + " ..."
 	}
 	return text
 }

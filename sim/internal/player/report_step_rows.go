@@ -73,6 +73,7 @@ func (p *Player) rowText(a *scenario.Action) string {
 	switch {
 	case a.Search != nil:
 		addIf(a.Search.User != "", "as %s", safetext.Name(a.Search.User))
+		addIf(a.Search.Searches > 0, "(multi-search of %d)", a.Search.Searches)
 	case a.PutSettings != nil:
 		words = slices.Concat([]string{a.Name()}, assignments(a.PutSettings.Settings))
 	case a.Delay != nil:
