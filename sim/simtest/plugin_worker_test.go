@@ -254,8 +254,8 @@ func TestYieldsToAPluginAddNoSchedule(t *testing.T) {
 			count()
 		})
 		require.Empty(t, explored.text)
-		require.Contains(t, explored.log, "every schedule")
-		return regexp.MustCompile(`\d+ schedules \(\d+ sampled`).FindString(explored.log)
+		require.Contains(t, explored.log, "is covered")
+		return regexp.MustCompile(`\d+ schedules .*\nOf those, \d+`).FindString(explored.log)
 	}
 	withoutYields := schedules("")
 	require.NotEmpty(t, withoutYields)
