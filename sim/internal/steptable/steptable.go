@@ -36,7 +36,7 @@ func cells(rows []Row, threads []string) [][]string {
 	last := 0
 	for _, r := range rows {
 		row := make([]string, len(head)+3)
-		if r.First != last {
+		if r.First != last || r.Last > r.First {
 			row[0] = strconv.Itoa(r.First)
 		}
 		if r.Last > r.First {

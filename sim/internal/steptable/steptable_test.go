@@ -28,6 +28,11 @@ func TestEachThreadHasAColumn(t *testing.T) {
 	}
 }
 
+func TestRangeThatContinuesAStepHasBothEnds(t *testing.T) {
+	lines := steptable.Lines([]steptable.Row{{First: 1, Last: 2, Text: "sends"}, {First: 2, Last: 3, Text: "receives"}}, nil, 80)
+	require.Equal(t, []string{"2–3", "receives"}, strings.Fields(lines[2]))
+}
+
 func TestNarrowTableNamesTheThreadInEachRow(t *testing.T) {
 	lines := steptable.Lines(rows, threads, 40)
 	require.Equal(t, []string{"step", "thread"}, strings.Fields(lines[0]))
