@@ -35,25 +35,25 @@ type mention struct {
 	earlier              bool // The change began in an earlier period.
 }
 
-// next returns the label of the period from..until, such as `crash of d1; load "web" starts`. The label
-// first names the faults and configuration changes of the period or, if there are none, the faults
-// that have just ended. It then names the loads that start or end, and the rates of ramps.
+// next returns the label of the period from..until, such as `load "web" starts; ongoing: crash of d1`. The label
+// first names the faults and configuration changes that begin in the period or, if there are none, the faults
+// that have just ended. It then names the loads that start or end, the rates of ramps, and what is ongoing.
 //
 // The brief label does not repeat a long text that an earlier label has. It is "" if it is no shorter.
 func (l *labeler) next(from, until time.Duration, merged bool) (label, brief string) {
-	mentions := l.mentions(from, until)
-	var more []string
-	if len(mentions) > namedChanges {
-		more = append(more, safetext.Count(len(mentions)-namedChanges, "more change"))
-		mentions = mentions[:namedChanges]
+	recent, ongoing := l.mentions(from, until)
+	recent, ongoing = firstMentions(recent), firstMentions(ongoing)
+	if ongoing != nil {
+		ongoing[0].prefix = "ongoing: "
 	}
 
 	loadsEnd := load.End(l.file)
 	for i := range l.file.Load {
 		if rates := ratesOf(l.file, &l.file.Load[i], loadsEnd, from, min(until, l.stoppedAt), merged); rates != "" {
-			more = append(more, l.file.Load[i].Name+" "+rates)
+			recent = append(recent, mention{prefix: fmt.Sprintf("load %q: %s", l.file.Load[i].Name, rates)})
 		}
 	}
+	mentions := append(recent, ongoing...)
 
 	before := l.named
 	for _, m := range mentions {
@@ -69,7 +69,7 @@ func (l *labeler) next(from, until time.Duration, merged bool) (label, brief str
 	}
 
 	join := func(texts []string) string {
-		text := cmp.Or(strings.Join(append(texts, more...), "; "), "start")
+		text := cmp.Or(strings.Join(texts, "; "), "start")
 		if merged {
 			return "in parts of this period: " + text
 		}
@@ -81,9 +81,18 @@ func (l *labeler) next(from, until time.Duration, merged bool) (label, brief str
 	return join(texts), join(briefTexts)
 }
 
-// mentions returns the changes that the label of a period can name, the most important first.
-func (l *labeler) mentions(from, until time.Duration) []mention {
-	var current, ended, returned []change
+// firstMentions returns the mentions that a label has room for, and one that counts the others.
+func firstMentions(all []mention) []mention {
+	if len(all) <= namedChanges {
+		return all
+	}
+	return append(all[:namedChanges], mention{prefix: safetext.Count(len(all)-namedChanges, "more change")})
+}
+
+// mentions returns the changes that the label of a period can name, the most important first. ongoing has the
+// faults and pending requests that began in an earlier period, and have not ended.
+func (l *labeler) mentions(from, until time.Duration) (recent, ongoing []mention) {
+	var begun, continuing, ended, returned []change
 	var ofLoads []mention
 	for _, c := range l.changes {
 		begins := c.from >= from && c.from < until
@@ -95,29 +104,31 @@ func (l *labeler) mentions(from, until time.Duration) []mention {
 		case c.kind != ofCluster:
 		case justEnded && c.request:
 			returned = append(returned, c)
-		case begins || continues:
-			current = append(current, c)
+		case begins:
+			begun = append(begun, c)
+		case continues:
+			continuing = append(continuing, c)
 		case justEnded:
 			ended = append(ended, c)
 		}
 	}
 
-	var all []mention
 	for _, s := range bundles(returned) {
 		suffix := " returned" + s.note
-		all = append(all, mention{text: s.text, suffix: suffix, briefSuffix: suffix, earlier: true})
+		recent = append(recent, mention{text: s.text, suffix: suffix, briefSuffix: suffix, earlier: true})
 	}
-	// An update that is still pending has not changed anything yet, so it does not hide that a fault
-	// has ended, which may well be what it waited for.
-	if !slices.ContainsFunc(current, func(c change) bool { return !c.isPending() || c.from >= from }) {
+	if begun == nil {
 		for _, s := range bundles(ended) {
-			all = append(all, mention{prefix: `end of "`, text: s.text, suffix: `"`, briefSuffix: `"`, earlier: true})
+			recent = append(recent, mention{prefix: `end of "`, text: s.text, suffix: `"`, briefSuffix: `"`, earlier: true})
 		}
 	}
-	for _, s := range bundles(current) {
-		all = append(all, s.mention(from))
+	for _, s := range bundles(begun) {
+		recent = append(recent, s.mention(from))
 	}
-	return append(all, ofLoads...)
+	for _, s := range bundles(continuing) {
+		ongoing = append(ongoing, s.mention(from))
+	}
+	return append(recent, ofLoads...), ongoing
 }
 
 // bundle stands for changes that a label names together: the repetitions of one change, and those
@@ -173,12 +184,12 @@ func (s *bundle) differsOnlyInNode(other bundle) bool {
 func (s *bundle) mention(from time.Duration) mention {
 	m := mention{text: s.text, suffix: s.note, earlier: s.from < from && s.times == 1}
 	if s.times > 1 {
-		m.suffix += fmt.Sprintf(" ×%d", s.times)
+		m.suffix += fmt.Sprintf(" (%d times)", s.times)
 	}
 	m.briefSuffix = m.suffix
 	if s.isPending() {
 		m.suffix += " pending"
-		m.briefSuffix = " still pending"
+		m.briefSuffix = " pending"
 	}
 	if s.isPending() && s.to != forever && s.times == 1 { // The status comes last, because the wait precedes it.
 		m.suffix = " pending for " + scenario.Duration((s.to - s.from).Round(100*time.Millisecond)).String() + s.note

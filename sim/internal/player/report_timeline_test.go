@@ -39,14 +39,14 @@ func TestEndOfTheLastLoadStartsAPeriodIfTheRunGoesOn(t *testing.T) {
 	}{
 		{
 			"a fault outlasts the load", steady + "steps: [{at: 1s, delay: applier.notify, node: m1, for: 10s}]",
-			[]string{"0..1 start", "1..4 delay at applier.notify on m1", "4..11 delay at applier.notify on m1; load \"web\" ends"},
+			[]string{"0..1 start", "1..4 delay at applier.notify on m1", `4..11 load "web" ends; ongoing: delay at applier.notify on m1`},
 		},
 		{
 			"a fault ends with the run", steady + "steps: [{at: 1s, delay: applier.notify, node: m1}]",
 			[]string{"0..1 start", "1..4 delay at applier.notify on m1"},
 		},
-		{"a step follows a ramp", ramp + "steps: [{at: 9s, search: s}]", []string{"0..4 web 2/s", "4..9 load \"web\" ends"}},
-		{"nothing follows a ramp", ramp, []string{"0..4 web 2/s"}},
+		{"a step follows a ramp", ramp + "steps: [{at: 9s, search: s}]", []string{`0..4 load "web": 2/s`, "4..9 load \"web\" ends"}},
+		{"nothing follows a ramp", ramp, []string{`0..4 load "web": 2/s`}},
 	} {
 		require.Equal(t, row.want, periodsOf(t, row.text), row.name)
 	}
@@ -54,5 +54,5 @@ func TestEndOfTheLastLoadStartsAPeriodIfTheRunGoesOn(t *testing.T) {
 
 func TestRampOfBurstsShowsSearchesPerSecond(t *testing.T) {
 	periods := periodsOf(t, "load: {web: {rate: 1/s, burst: 5, ramp: [{to: 4/s, for: 3s}], for: 5s}}")
-	require.Equal(t, []string{"0..1 web 5/s to 10/s", "1..2 web 10/s to 15/s", "2..3 web 15/s to 20/s", "3..5 web 20/s"}, periods)
+	require.Equal(t, []string{`0..1 load "web": 5/s to 10/s`, `1..2 load "web": 10/s to 15/s`, `2..3 load "web": 15/s to 20/s`, `3..5 load "web": 20/s`}, periods)
 }

@@ -98,7 +98,7 @@ func (h *holders) describe(held []sighting, limit int, noun string) string {
 	for _, one := range held {
 		name := h.nameOf(one.permit.Search)
 		if one.outlived {
-			name += " (ended)"
+			name += " (already ended)"
 		}
 		names = append(names, name)
 	}
