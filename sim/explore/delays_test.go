@@ -139,7 +139,7 @@ cluster: {nodes: 3, indices: {logs: {shards: 1, replicas: 1}}}
 explore: {actors: {chaos: [{crash: m1}], two: [{search: b, via: m3}]}}
 expect: [b == 200]`)
 	r := run(t, f, explore.Options{Schedule: schedule(t, "chaos m1>m2.raft m1>m3.raft two×3 cluster.time×2 two×4")})
-	require.Contains(t, printed(t, r), "time passes: 10s, which delays two\n")
+	require.Contains(t, printed(t, r), "lets 10s pass, which delays two\n")
 	require.Contains(t, printed(t, r), "m2 is elected leader\n")
 	require.Len(t, delayNotes(r), 1)
 	require.Contains(t, delayNotes(r)[0], "failed in a schedule in which")

@@ -36,7 +36,7 @@ func TestUnfinishedExplorationNamesItsCompleteBound(t *testing.T) {
 	const flags = "--preemptions 1 --preemptions-anywhere 0"
 	require.Equal(t, &result.Bound{Preemptions: 1, Flags: flags}, r.Exploration.Covered)
 	require.Contains(t, r.Orders(), "bound not covered, but complete with up to 1 preemption")
-	require.Contains(t, strings.Join(strings.Fields(printed(t, r)), " "), "complete with up to 1 preemption at named steps ("+flags+")")
+	require.Contains(t, strings.Join(strings.Fields(printed(t, r)), " "), "covered all schedules with up to 1 preemption at named steps ("+flags+")")
 
 	require.Nil(t, run(t, f, explore.Options{Preemptions: new(0)}).Exploration.Covered, "it has finished")
 }

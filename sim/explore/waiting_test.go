@@ -180,8 +180,8 @@ func TestFailingScheduleNamesTheNodesThatAFaultHit(t *testing.T) {
 		t.Skip("the owner is repeatable only in the deterministic build")
 	}
 	rows := []struct{ fault, want string }{
-		{"crash: owner of g", "hit d1"},
-		{"link: [leader, rest], loss: 1", "hit m1 | d1"},
+		{"crash: owner of g", "d1 crashes"},
+		{"link: [leader, rest], loss: 1", "fault begins: partition m1 | d1"},
 	}
 	for _, row := range rows {
 		f := parse(t, "cluster: {managers: 1, data: 1}\ngroups: {g: {shared_limit: 1}}\nexplore: {actors: {chaos: [{"+row.fault+"}]}, observe: {leader: state.m1.leader}}")
@@ -198,6 +198,6 @@ func TestFailingScheduleMarksTheViolatingStep(t *testing.T) {
 			violation = c
 		}
 	}
-	require.Regexp(t, fmt.Sprintf(`\b%d\b.* second .*\n +│ +✕ violates rejection_attribution\n`, violation.Step), printed(t, r))
+	require.Regexp(t, fmt.Sprintf(`\b%d\b.* second .*\n.* no counters\n +│ +✕ violates invariant rejection_attribution\n`, violation.Step), printed(t, r))
 	require.Equal(t, 1, strings.Count(printed(t, r), "✕"))
 }

@@ -69,6 +69,26 @@ func TestOnlyTheFirstFailureIsShownStepByStep(t *testing.T) {
 	require.Equal(t, 2, strings.Count(report.Steps(r), "step by step:"))
 }
 
+func TestKnownBugIsNamedInTheRowOfItsSchedule(t *testing.T) {
+	r := &result.Result{File: "a.yaml", Profile: "3.10", Verdict: check.Passed}
+	r.Exploration = &result.Exploration{Schedules: 9, Complete: true, Outcomes: []result.Outcome{
+		{Observed: result.Observed{{Name: "a", Value: 200}}, Schedules: 5, Schedule: "a b"},
+		{Observed: result.Observed{{Name: "a", Value: 429}}, Schedules: 4, Schedule: "b a", Required: true},
+	}}
+	leak := check.Result{Name: "permits_bounded", Verdict: check.ExpectedFailure, KnownBugs: check.ListOf("a leak")}
+	r.Checks = []result.Check{{Result: leak, Schedule: "b a"}}
+
+	require.Contains(t, explorationReport(t, "text", r, report.Options{}), `
+  200  │  5          0
+  429  │  4          0            required; at least one schedule has a known bug (permits_bounded)
+`)
+	require.Contains(t, explorationReport(t, "text", r, report.Options{Verbose: true, Width: 80}), `
+  429  │  4          0            required; at least one    b a
+                                  schedule has a known bug
+                                  (permits_bounded)
+`)
+}
+
 func TestFailureShowsASearchThatMetNoLimit(t *testing.T) {
 	r := sampleExplorations()[0]
 	none := result.Met{Description: "no group"}
@@ -76,5 +96,5 @@ func TestFailureShowsASearchThatMetNoLimit(t *testing.T) {
 	r.Exploration.Searches = []result.ExploredSearch{{Name: "a", Met: []result.Met{limited, none}}}
 	require.NotContains(t, explorationReport(t, "text", r, report.Options{}), "no group")
 	r.Exploration.Searches = append(r.Exploration.Searches, result.ExploredSearch{Name: "b", Met: []result.Met{none}})
-	require.Regexp(t, `b +no group`, explorationReport(t, "text", r, report.Options{}))
+	require.Regexp(t, `"b" +no group`, explorationReport(t, "text", r, report.Options{}))
 }

@@ -31,8 +31,8 @@ func (p *printer) checks(r *result.Result, checks []result.Check) {
 		}
 	}
 	for _, bug := range brief.KnownBugs() {
-		p.knownBug(entries.BugSentence(bug, r.Profile), bug.Invariants...)
-		if bug.Schedules != nil {
+		p.knownBug(entries.BugSentence(bug, r.Profile), nameInvariants(bug.Invariants))
+		if bug.Schedules != nil && !p.showsSteps(r, bug.Schedules[0]) {
 			p.replayCommand(r, bug.Schedules[0])
 		}
 	}
@@ -46,8 +46,16 @@ func (p *printer) replayCommand(r *result.Result, schedule string) {
 	}
 }
 
-func (p *printer) knownBug(sentence string, invariants ...string) {
-	line := fmt.Sprintf("%s (violates %s)", sentence, strings.Join(invariants, ", "))
+// nameInvariants names the invariants that a known bug has violated, as in "invariant permits_return".
+func nameInvariants(names []string) string {
+	if len(names) == 1 {
+		return "invariant " + names[0]
+	}
+	return "invariants " + strings.Join(names, ", ")
+}
+
+func (p *printer) knownBug(sentence, invariants string) {
+	line := fmt.Sprintf("%s (violates %s)", sentence, invariants)
 	fmt.Fprintf(p, "  %s\n", columns.Indent(clean(line), "    ", cmp.Or(p.Width, lineWidth)))
 }
 
@@ -63,7 +71,7 @@ func (p *printer) comparedBugs(of *part) {
 			continue
 		}
 		for _, bug := range r.KnownBugs() {
-			s := statement{entries.BugSentence(bug, r.Profile), strings.Join(bug.Invariants, ", ")}
+			s := statement{entries.BugSentence(bug, r.Profile), nameInvariants(bug.Invariants)}
 			if columnsOf[s] == nil {
 				all = append(all, s)
 			}

@@ -10,10 +10,10 @@ var meanings = []struct {
 	{regexp.MustCompile(`^(\w+)\.status$`), "status of $1"},
 	{regexp.MustCompile(`\bload\.(\w+)\.latency\.(\w+)`), "$2 latency of $1"},
 	{regexp.MustCompile(`\bload\.(\w+)\.throttled_share`), "throttled share of $1"},
-	{regexp.MustCompile(`\bstats\.(\w+)\.(\w+)\.total_throttled`), "throttled count of $2 on $1"},
-	{regexp.MustCompile(`\bstats\.(\w+)\.total_throttled`), "throttled count of $1"},
-	{regexp.MustCompile(`\bpermits\.(\w+)\.(\w+)\.peak`), "peak permits of $2 on $1"},
-	{regexp.MustCompile(`\bpermits\.(\w+)\.peak`), "peak permits of $1"},
+	{regexp.MustCompile(`\bstats\.(\w+)\.(\w+)\.total_throttled`), `throttled count of group "$2" on $1`},
+	{regexp.MustCompile(`\bstats\.(\w+)\.total_throttled`), `throttled count of group "$1"`},
+	{regexp.MustCompile(`\bpermits\.(\w+)\.(\w+)\.peak`), `peak permits of group "$2" on $1`},
+	{regexp.MustCompile(`\bpermits\.(\w+)\.peak`), `peak permits of group "$1"`},
 }
 
 // InWords returns an expression, or a message with one, with its usual parts in words:

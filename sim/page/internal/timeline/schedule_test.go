@@ -75,7 +75,7 @@ explore:
   actors: {client: [{search: one, group: g}]}
 `, "", "client")
 	requireLines(t, describeSchedule(r), []string{`^client finds the shared bucket full .*\[holder\] shared limit 1$`, `^holder .*gets 200`}, "")
-	require.Regexp(t, `(?s)wlm.shared_answered: full.*→ 429\s+holder: .*→ 200`, report.Steps(r))
+	require.Regexp(t, `(?s)finds the shared bucket full.*gets 429\s+search "holder": .*gets 200`, report.Steps(r))
 }
 
 func TestCrashedNodeTakesNoStep(t *testing.T) {
@@ -90,5 +90,5 @@ explore:
   observe: {put: put.status}
 `, "", "update×2 m1>d1.raft d1.applier×3 crash")
 	requireLines(t, describeSchedule(r), []string{`^d1 publishes state v1`, `^d1 crashes \| d1 is down`}, `^d1 (creates|finishes)`)
-	require.Regexp(t, `└ d1 +node.crashed`, report.Steps(r))
+	require.Regexp(t, `└ d1 +d1 crashes`, report.Steps(r))
 }
