@@ -211,15 +211,17 @@ func (e *explanation) describePollDoubt() string {
 	return joinWords(causes, "and") + ", so the " + doubt
 }
 
-// describePollCoverage returns a clause on how many of the sized groups' searches the polls saw, or "" if
-// nothing is known. sawFew is true under 50%. In tests on generated workloads, the limit was then often
-// more than 1.5 times the true one. The clause warns of that, unless the limit may also be too low, in
+// describePollCoverage returns text to append to a sentence. It says how many of the sized
+// groups' searches the polls saw, and is "" if nothing is known.
+//
+// sawFew is true under 50%. In tests on generated workloads, the limit was then often
+// more than 1.5 times the true one. The text warns of that, unless the limit may also be too low, in
 // which case [explanation.describePollDoubt] states both doubts together.
 func (e *explanation) describePollCoverage() (clause string, sawFew bool) {
 	s := e.q.polledSearchesOf(e.q.sizesGroup)
 	fraction := float64(s.seen) / float64(max(1, s.all))
 	polls := s.polls.Time.String() + " of polls"
-	amount := result.Percent(fraction) + " of its searches"
+	amount := result.Percent(fraction) + " of these searches"
 	doubt := "much too high"
 	if e.q.hasDistortion(scenario.LogPollGaps) {
 		polls = "the remaining polls"
@@ -232,14 +234,14 @@ func (e *explanation) describePollCoverage() (clause string, sawFew bool) {
 		amount = result.Percent(fraction) + " of all searches"
 		doubt = "too low or much too high"
 	case !s.confirmed():
-		return fmt.Sprintf("; %s saw %d of its searches and cannot tell how many they missed",
+		return fmt.Sprintf(". In all, %s saw %d of these searches and cannot tell how many they missed",
 			polls, s.seen), fraction < 0.5
 	}
 	switch {
 	case fraction >= 0.5:
-		return fmt.Sprintf("; %s saw %s", polls, amount), false
+		return fmt.Sprintf(". In all, %s saw %s", polls, amount), false
 	case e.offer.risks != nil:
-		return fmt.Sprintf("; %s saw only %s, and overstate how long the rest ran", polls, amount), true
+		return fmt.Sprintf(". In all, %s saw only %s, and overstate how long the rest ran", polls, amount), true
 	}
-	return fmt.Sprintf("; %s saw only %s, so it may be %s", polls, amount, doubt), true
+	return fmt.Sprintf(". In all, %s saw only %s, so the limit may be %s", polls, amount, doubt), true
 }

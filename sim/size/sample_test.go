@@ -40,8 +40,8 @@ func TestMisleadingSampleIsReplacedByTheWholeTrace(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "t.csv"), []byte(trace), 0o666))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "f.yaml"), []byte("groups: {g: {}}\nload: {l: {trace: t.csv, group: g, via: d1, retry: {attempts: 2}}}"), 0o666))
 	for goal, want := range map[string]string{
-		"g.throttled < 1%":  `Start with node_limit 6 for group "g". It is the smallest limit that throttles under 1% of group "g".`,
-		"g.throttled < 25%": `Start with node_limit 3 for group "g". It is the smallest limit that throttles under 25% of group "g" in the busiest period of the trace.`,
+		"g.throttled < 1%":  `Start with node_limit 6 for group "g". It is the smallest limit that throttles under 1% of the searches in group "g".`,
+		"g.throttled < 25%": `Start with node_limit 3 for group "g". It is the smallest limit that throttles under 25% of the searches in group "g" in the busiest period of the trace.`,
 	} {
 		q, err := Read(filepath.Join(dir, "f.yaml"), Options{Goals: []string{goal}, Runs: 1})
 		require.NoError(t, err)

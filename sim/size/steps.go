@@ -93,7 +93,8 @@ func (e *explanation) describeIgnoredSteps() []string {
 	}
 	acts := func(s scenario.Step) bool { return len(s.Names()) > 0 }
 	if len(e.q.axes) == 0 && slices.ContainsFunc(f.Steps, acts) {
-		return []string{`The row "as in the file" uses the file's limits, but ignores the file's steps. With those steps, other searches may be throttled.`}
+		return []string{`In the table, the row "as in the file" is for the limits that the file starts with. ` +
+			"The file's steps were not simulated, so wlmsim run may throttle more or fewer searches."}
 	}
 	return nil
 }

@@ -27,7 +27,7 @@ func TestSummarySaysWhyTheFileThrottlesNothing(t *testing.T) {
 	}{
 		{"group", laterGroup, []string{"web.throttled < 1%"}, `group "g" of step 1 does not exist`},
 		{"rule", laterRule, nil, `rule "r" of step 1 does not exist`},
-		{"limit", laterLimit, nil, `"as in the file" uses the file's limits, but ignores the file's steps`},
+		{"limit", laterLimit, nil, `"as in the file" is for the limits that the file starts with. The file's steps were not simulated`},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {

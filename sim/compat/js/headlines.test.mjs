@@ -80,10 +80,11 @@ test('the page of size has the figures of the terminal', async () => {
   await open('size');
   /** @param {string} text */
   const figures = (text) => text.match(/[\d.]+(% ±[\d.]+|%| m?s)/g)?.sort();
-  const printed = readFileSync(`${folder}/size.txt`, 'utf8').split('\n').filter((line) => /^(1|3|none) .* m?s /.test(line));
+  // The terminal splits a wide table, and repeats the limit at the start of each part.
+  const lines = readFileSync(`${folder}/size.txt`, 'utf8').split('\n');
+  const printed = ['1', '3', 'none'].map((limit) => lines.filter((line) => line.startsWith(`${limit}  `)).join(' '));
   const rows = await page.locator('table.sizes:not(.users) tbody tr').allInnerTexts();
-  assert.equal(printed.length, 3);
-  // The most throttled user, who ends a line in the terminal, has a table of their own on the page.
-  assert.deepEqual(rows.map(figures), printed.map((line) => figures(line.replace(/user-.*/, ''))));
+  // The last two columns of the terminal are about users, who have a table of their own on the page.
+  assert.deepEqual(rows.map(figures), printed.map((line) => figures(line.replace(/[\d.]+%( \(user-\d+\))? +[\d.]+%$/, ''))));
   assert.match(await page.innerText('table.sizes thead'), /g rejected/);
 });

@@ -1,7 +1,6 @@
 package engines
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -35,6 +34,6 @@ func ignoredActions(f *scenario.File) []result.Warning {
 	if len(actions) == 0 {
 		return nil
 	}
-	message := fmt.Sprintf("steps are ignored by %s: %s", Size, strings.Join(actions, "; "))
+	message := "wlmsim size ignores these steps of the file: " + strings.Join(actions, "; ")
 	return []result.Warning{{Line: f.Line("steps"), Message: message}}
 }

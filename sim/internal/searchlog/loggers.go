@@ -151,7 +151,7 @@ func describeSkipped(loggers map[string]bool) string {
 	for _, name := range slices.Sorted(maps.Keys(loggers)) {
 		names = append(names, fmt.Sprintf("%.80q", name))
 	}
-	return "from loggers that do not seem to log searches: " + safetext.List(names, 5)
+	return "entries of loggers that do not seem to log searches: " + safetext.List(names, 5)
 }
 
 // skips reports whether the verdict applies to a record.

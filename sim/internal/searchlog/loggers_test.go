@@ -100,7 +100,7 @@ func TestSkippedLoggersAreNamed(t *testing.T) {
 	}
 	for range 2 {
 		log := read(t, strings.Join(records, ""), searchlog.Options{})
-		require.Equal(t, map[string]int{`from loggers that do not seem to log searches: "auth", "db"`: 3}, log.Ignored)
+		require.Equal(t, map[string]int{`entries of loggers that do not seem to log searches: "auth", "db"`: 3}, log.Ignored)
 		slices.Reverse(records)
 	}
 }

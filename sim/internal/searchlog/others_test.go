@@ -45,7 +45,7 @@ func TestFilesThatAreNoLogsAreNamed(t *testing.T) {
 		fmt.Sprintf(nginx, "/_plugins/_ppl"):                         "SQL and PPL",
 		fmt.Sprintf(nginx, "/os/_opendistro/_sql?format=csv"):        "SQL and PPL",
 		fmt.Sprintf(nginx, "/_plugins/_asynchronous_search?index=a"): "asynchronous",
-		fmt.Sprintf(nginx, "/_plugins/_sql/_explain"):                "not searches",
+		fmt.Sprintf(nginx, "/_plugins/_sql/_explain"):                "log entries that are not searches",
 		fmt.Sprintf(nginx, "/dash/internal/search/opensearch"):       "Dashboards",
 	} {
 		log := read(t, text, searchlog.Options{})
