@@ -51,15 +51,15 @@ func TestCtlLoadPrintsRowsWithEventsAndWarningsBetweenThem(t *testing.T) {
 	respond := func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, lines) }
 	code, out, errs := ctlAgainst("load", respond)
 	require.Zero(t, code, errs)
-	require.Equal(t, "4 served, 0 partial, 0 throttled, 0 rejected, 3 errors, 1 gave up\n", out)
+	require.Equal(t, "4 served, 0 throttled, 3 errors, 1 canceled by the client\n", out)
 	require.Equal(t, `load ctl-1 started
-  time  served  partial  throttled  rejected  errors  gave up  in flight     p99
+`+loadTableLegend+`  time  served  partial  throttled  rejected  errors  gave up  in flight     p99
     1s       4        0          0         0       0        0          1    27ms
 warning: no limit
 warning: ends in 2s
 m1 killed
     2s       0        0          0         0       3        0          0       -
-first error: m1: EOF
+the load's first error came from m1: EOF
    end       0        0          0         0       0        1          0       -
 warning: full
 warning: skipped 2 searches, because wlmsim up was suspended, lacked CPU time or had too many in flight

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"fmt"
 	"net/http"
 	"regexp"
 	"testing"
@@ -72,16 +73,16 @@ func TestLogHasEachChangeOfAModeHoweverBrief(t *testing.T) {
 
 	c.awaitLogged("is now monitor_only")
 	want := []string{
-		"group g: resiliency_mode is now monitor, in which a limit is not enforced",
-		"group g: resiliency_mode is now enforced instead of monitor",
+		`group "g": resiliency_mode is now monitor, in which a limit is not enforced`,
+		`group "g": resiliency_mode is now enforced instead of monitor`,
 		"the setting wlm.workload_group.mode is now disabled, so no limit is enforced",
 		"the setting wlm.workload_group.mode is now enabled",
 		"the setting wlm.workload_group.mode is now monitor_only, so no limit is enforced",
 	}
-	require.Equal(t, want, regexp.MustCompile(`(group g: resiliency_|the setting wlm).*`).FindAllString(c.log(), -1))
+	require.Equal(t, want, regexp.MustCompile(`(group "g": resiliency_|the setting wlm).*`).FindAllString(c.log(), -1))
 	_, history := c.send(http.MethodGet, c.Control+"/_wlmsim/ctl/history", "")
 	for _, change := range want {
-		require.Contains(t, history, change)
+		require.Contains(t, history, fmt.Sprintf("%q", change))
 	}
-	require.Contains(t, c.printed("status"), "group g: 2 per node; not enforced, since wlm.workload_group.mode is monitor_only\n")
+	require.Contains(t, c.printed("status"), "group \"g\": 2 per node; not enforced, since wlm.workload_group.mode is monitor_only\n")
 }

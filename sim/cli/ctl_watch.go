@@ -137,7 +137,7 @@ func isUpdateStep(step probe.Step) bool {
 func pausedText(node string) string { return node + " is paused; wlmsim ctl heal resumes it" }
 
 func heldText(node string, step probe.Step) string {
-	return fmt.Sprintf("%s is held at %s; wlmsim ctl heal resumes it", node, step)
+	return fmt.Sprintf("%s is held at %s by an injected fault; wlmsim ctl heal resumes it", node, step)
 }
 
 func partitionedText(node string, peers []string) string {

@@ -87,7 +87,7 @@ func TestCtlNamesWhatDelaysAnUpdate(t *testing.T) {
 	for _, line := range []string{"limit g 1", "start m1", "stop m1"} {
 		status := `{"leader": "m1", ` + nodes
 		require.Equal(t, "still waiting: m1 is partitioned from m3; wlmsim ctl heal ends that\n"+
-			"still waiting: m2 is held at applier.published; wlmsim ctl heal resumes it\n"+
+			"still waiting: m2 is held at applier.published by an injected fault; wlmsim ctl heal resumes it\n"+
 			"still waiting: d2 is paused; wlmsim ctl heal resumes it\n",
 			logOf(t, &changingControlAPI{first: status, later: status}, 3, line))
 		status = `{"quorum": "The cluster has no leader.", "nodes": []}`
@@ -130,7 +130,7 @@ func TestCtlBurstPrintsItsCountsAfterTheTimeout(t *testing.T) {
 		f := ctlFlags{workload: workloadFlags{takes: "1s"}}
 		err := f.sendBurst(t.Context(), streams{out: &out, err: io.Discard}, clientOf(api), nil)
 		require.ErrorContains(t, err, "the searches did not end within 2m0s")
-		require.Regexp(t, `^0 served, .*8 throttled, .*2 in flight`, out.String())
+		require.Regexp(t, `^0 served, .*8 throttled .*2 in flight`, out.String())
 	})
 }
 

@@ -53,8 +53,8 @@ func TestCtlLimitSaysWhatEachNodeLacks(t *testing.T) {
 		return nodesBehind(nodes, func(g control.Group) bool { return g.NodeLimit == 1 })
 	}
 	require.Empty(t, behind(applied, killed))
-	require.Equal(t, "the group has no counters yet on m2", behind(applied, inTheLag))
-	require.Equal(t, "it is not in force on m3, m5, and the group has no counters yet on m2", behind(inTheLag, outdated, node("m5")))
+	require.Equal(t, "the group has no stats counters yet on m2", behind(applied, inTheLag))
+	require.Equal(t, "it is not in force on m3, m5, and the group has no stats counters yet on m2", behind(inTheLag, outdated, node("m5")))
 }
 
 func TestCtlBurstNamesPausesAndHoldsWithinSeconds(t *testing.T) {
@@ -68,7 +68,7 @@ func TestCtlBurstNamesPausesAndHoldsWithinSeconds(t *testing.T) {
 		var log strings.Builder
 		f := ctlFlags{workload: workloadFlags{takes: "1s"}}
 		require.ErrorContains(t, f.sendBurst(ctx, streams{err: &log}, client, []string{"c1"}), "the searches did not end")
-		require.Equal(t, "still waiting: c1 is held at coordinator.merge; wlmsim ctl heal resumes it\n"+
+		require.Equal(t, "still waiting: c1 is held at coordinator.merge by an injected fault; wlmsim ctl heal resumes it\n"+
 			"still waiting: d1 is paused; wlmsim ctl heal resumes it\n", log.String())
 	})
 }
@@ -97,7 +97,7 @@ func TestCtlBurstWithoutANodeNamesOnlyWhatItCanWaitFor(t *testing.T) {
 	for _, c := range []struct{ name, leader, laterLeader, want string }{
 		{"a paused leader, which is then replaced", "m1", "m3", "m1 is paused"},
 		{"an unreadable first status", `"`, "m1", "m1 is paused"},
-		{"a held leader", "m3", "m3", "m3 is held at coordinator.merge"},
+		{"a held leader", "m3", "m3", "m3 is held at coordinator.merge by an injected fault"},
 		{"only bystanders", "m2", "m3", ""},
 		{"no leader", "", "m3", ""},
 	} {

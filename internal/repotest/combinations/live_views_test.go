@@ -45,7 +45,7 @@ func overNodeLimit(name string, served, throttled int) liveCounts {
 
 // text returns the counts of [overNodeLimit] as ctl and the log print them.
 func (c liveCounts) text() string {
-	const form = "%d served, 0 partial, %d throttled, 0 rejected, 0 errors (429s: %[2]d node limit)\n"
+	const form = "%d served, %d throttled (429: over the node limit), 0 errors\n"
 	return fmt.Sprintf(form, c.Served, c.Throttled)
 }
 
@@ -82,9 +82,9 @@ func (c *upProcess) checkLoad(t *testing.T) {
 	require.Equal(t, want, status.Loads[0])
 	require.Equal(t, overNodeLimit("d1", 10, 3), status.node("d1"))
 	text := c.ctl(t, "status")
-	require.Contains(t, text, "load web, as its clients saw them: "+want.text())
+	require.Contains(t, text, `load "web", as its clients saw them: `+want.text())
 	require.Contains(t, text, "searches sent to d1, including retries: "+want.text())
-	c.awaitLog(t, "(429s: 3 node limit)")
+	c.awaitLog(t, "3 throttled (429: over the node limit)")
 	require.NotContains(t, c.log(t), "unknown")
 }
 
@@ -133,7 +133,7 @@ func (c *upProcess) checkNotes(t *testing.T) {
 
 func (c *upProcess) checkProfile(t *testing.T, profile string) {
 	require.Equal(t, profile, c.status(t).Profile)
-	require.Contains(t, c.ctl(t, "status"), "\nprofile "+profile+"\n")
+	require.Contains(t, c.ctl(t, "status"), ": profile "+profile+"\n")
 	c.awaitLog(t, " profile "+profile+"\n")
 }
 

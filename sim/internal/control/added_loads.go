@@ -77,12 +77,14 @@ func AddLoad(c *Controller, description string, tally *load.Tally) (name string,
 		c.added.remove(name)
 		final := TotalsOf(name, tally)
 		c.history.endLoad(final)
-		c.logf("load %s ended: %v", name, final.Searches)
+		c.logf("load %q ended: %v", name, final.Searches)
 	}, nil
 }
 
 // LoadStarted returns the event with which the history and the log announce an added load.
-func LoadStarted(name, description string) string { return "load " + name + " started: " + description }
+func LoadStarted(name, description string) string {
+	return fmt.Sprintf("load %q started: %s", name, description)
+}
 
 // SharedSlots returns the slots that all loads share. Without a scenario's loads, the first call creates count of them.
 func SharedSlots(c *Controller, count int) chan struct{} {

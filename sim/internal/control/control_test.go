@@ -251,7 +251,8 @@ func TestWatchLogsAndRecordsEveryFault(t *testing.T) {
 		f.do("kill", control.Request{Node: "m2"})
 		f.do("heal", control.Request{})
 		for _, want := range []string{
-			"fault f1 started: partition m3 | m1,m2", "fault f1 ended", "fault f2 started: hold m2", "fault f3 started: slow",
+			"fault f1 started: a network partition between [m3] and [m1, m2]", "fault f1 ended",
+			"fault f2 started: a hold that makes m2 wait", "fault f3 started: a 1s network delay between [m3] and [m1, m2]",
 			"node m2 was killed", "fault f2 ended", "fault f3 ended",
 		} {
 			require.Contains(t, <-lines, want)
@@ -329,8 +330,12 @@ func TestWatchLogsALoadOnlyWhenItsOutcomesChange(t *testing.T) {
 			tally.Add(outcome.Served, 1, 7*time.Millisecond)
 			time.Sleep(time.Second)
 		}
-		for _, want := range []string{`served\. .* 1 served`, `served, errors\. .* 6 served, .* 1 error$`, `served\. .* 2 errors`} {
-			require.Regexp(t, `^load "l": recent outcomes \(at most 10s old\): `+want, <-lines)
+		for _, want := range []string{
+			`searches were served\. .* 1 served`,
+			`some searches were served and some got errors\. .* 6 served, .* 1 error$`,
+			`searches were served\. .* 2 errors`,
+		} {
+			require.Regexp(t, `^load "l": in the last 10s, `+want, <-lines)
 		}
 		require.Empty(t, lines)
 

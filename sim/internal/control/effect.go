@@ -32,12 +32,12 @@ func (c *Controller) effectsSince(before snapshot, d scenario.Duration) []string
 	effects := c.effectsOnNodes(before, now, d)
 	for _, f := range before.faults {
 		if !slices.Contains(now.faults, f) {
-			effects = append(effects, fmt.Sprintf("fault %s ended: %s", f.ID, f.Description))
+			effects = append(effects, fmt.Sprintf("fault %s ended: %s", f.ID, f.inWords))
 		}
 	}
 	for _, f := range now.faults {
 		if !slices.Contains(before.faults, f) {
-			effects = append(effects, fmt.Sprintf("fault %s started: %s, %s", f.ID, f.Description, lasting(d, "heal "+f.ID)))
+			effects = append(effects, fmt.Sprintf("fault %s started: %s. %s", f.ID, f.inWords, describeFaultEnd(f.ID, d)))
 		}
 	}
 	return effects
@@ -67,12 +67,8 @@ func (c *Controller) effectsOnNodes(before, now snapshot, d scenario.Duration) (
 	for _, verb := range slices.Sorted(maps.Keys(byVerb)) {
 		names := byVerb[verb]
 		text := verb + " " + strings.Join(names, ", ")
-		switch {
-		case verb == "started":
-		case len(names) == 1:
-			text += ", " + lasting(d, "start "+names[0])
-		default:
-			text += ", " + lasting(d, "start all")
+		if verb != "started" {
+			text += ". " + describeRestart(names, d)
 		}
 		effects = append(effects, text)
 	}
@@ -83,10 +79,23 @@ func (c *Controller) effectsOnNodes(before, now snapshot, d scenario.Duration) (
 	return effects
 }
 
-// lasting says that a fault lasts for a duration, or if that is 0, until a command.
-func lasting(d scenario.Duration, command string) string {
+// describeFaultEnd says that a fault ends after d, or if d is 0, how to end it.
+func describeFaultEnd(id string, d scenario.Duration) string {
 	if d > 0 {
-		return "for " + d.String()
+		return fmt.Sprintf("It ends in %v.", d)
 	}
-	return "until wlmsim ctl " + command
+	return "To end it, run: wlmsim ctl heal " + id
+}
+
+// describeRestart says that nodes restart after d, or if d is 0, how to restart them.
+func describeRestart(names []string, d scenario.Duration) string {
+	switch {
+	case d > 0 && len(names) == 1:
+		return fmt.Sprintf("It restarts in %v.", d)
+	case d > 0:
+		return fmt.Sprintf("They restart in %v.", d)
+	case len(names) == 1:
+		return "To restart it, run: wlmsim ctl start " + names[0]
+	}
+	return "To restart them, run: wlmsim ctl start all"
 }

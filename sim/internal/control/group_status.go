@@ -28,15 +28,20 @@ type GroupStatus struct {
 	Unpublished []string `json:"unpublished,omitempty"`
 }
 
-// String returns the status in one line, such as "group g: 5 per node; m2 still has 2 per node".
+// String returns the status in one line, such as:
+//
+//	concurrency limit of group "g": 5 per node; m2 still has 2 per node
 func (g GroupStatus) String() string {
-	clauses := []string{"group " + g.Name + ": " + g.Setting}
+	clauses := []string{fmt.Sprintf("concurrency limit of group %q: %s", g.Name, g.Setting)}
+	if g.Deleted {
+		clauses[0] = fmt.Sprintf("group %q was deleted", g.Name)
+	}
 	if g.NotEnforced != "" {
 		clauses = append(clauses, g.NotEnforced)
 	}
 	clauses = append(clauses, g.Outdated...)
 	if g.Unpublished != nil {
-		clauses = append(clauses, "not published on "+strings.Join(g.Unpublished, ", "))
+		clauses = append(clauses, "the group is not yet in the cluster state of "+safetext.Enumerate(g.Unpublished))
 	}
 	return strings.Join(clauses, "; ")
 }

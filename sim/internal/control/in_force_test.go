@@ -14,6 +14,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/control"
 )
 
+const limitOfG = `concurrency limit of group "g": `
+
 // scripted is a watched cluster of three voters whose reports the test writes. At first m1 leads it.
 type scripted struct {
 	fixture
@@ -168,25 +170,25 @@ func TestGroupsSayWhatEachNodeHasInForce(t *testing.T) {
 		on     []string
 		want   []string
 	}{
-		{"equal limits", two, setGroups(limited("a", 5)), allNodes, []string{"group g: 5 per node"}},
-		{"an unrelated change", two, func(*control.Report) {}, []string{"m2"}, []string{"group g: 2 per node"}},
+		{"equal limits", two, setGroups(limited("a", 5)), allNodes, []string{limitOfG + "5 per node"}},
+		{"an unrelated change", two, func(*control.Report) {}, []string{"m2"}, []string{limitOfG + "2 per node"}},
 		{"outdated limit", byUser, setGroups(limited("a", 5)), []string{"m1", "m3"},
-			[]string{"group g: 5 per node; m2 still has 2 per node, by username"}},
+			[]string{limitOfG + "5 per node; m2 still has 2 per node, by username"}},
 		{"removed limit", two, setGroups(limited("a", 0)), []string{"m3"},
-			[]string{"group g: no limit; m1 and m2 still have 2 per node"}},
-		{"deleted", two, setGroups(), []string{"m1", "m2"}, []string{"group g: deleted; m3 still has it, with 2 per node"}},
+			[]string{limitOfG + "no limit; m1 and m2 still have 2 per node"}},
+		{"deleted", two, setGroups(), []string{"m1", "m2"}, []string{`group "g" was deleted; m3 still has it, with 2 per node`}},
 		{"deleted everywhere", two, setGroups(), allNodes, nil},
 		{"created again", two, setGroups(limited("b", 3)), []string{"m1", "m2"},
-			[]string{"group g: 3 per node; not published on m3", "group g: deleted; m3 still has it, with 2 per node"}},
-		{"disabled", two, disable, allNodes, []string{"group g: 2 per node; " + off}},
-		{"disabled without a limit", limited("a", 0), disable, allNodes, []string{"group g: no limit"}},
+			[]string{limitOfG + "3 per node; the group is not yet in the cluster state of m3", `group "g" was deleted; m3 still has it, with 2 per node`}},
+		{"disabled", two, disable, allNodes, []string{limitOfG + "2 per node; " + off}},
+		{"disabled without a limit", limited("a", 0), disable, allNodes, []string{limitOfG + "no limit"}},
 		{"disabled on some nodes", two, disable, []string{"m1", "m2"},
-			[]string{"group g: 2 per node; " + off + "; m3 still enforces 2 per node"}},
-		{"monitor", two, setGroups(monitored), allNodes, []string{"group g: 2 per node, resiliency_mode monitor; not enforced"}},
+			[]string{limitOfG + "2 per node; " + off + "; m3 still enforces 2 per node"}},
+		{"monitor", two, setGroups(monitored), allNodes, []string{limitOfG + "2 per node, resiliency_mode monitor; not enforced"}},
 		{"monitor that throttles", two, setGroups(throttlingMonitor), allNodes,
-			[]string{"group g: 2 per node, resiliency_mode monitor"}},
+			[]string{limitOfG + "2 per node, resiliency_mode monitor"}},
 		{"outdated monitor", monitored, setGroups(two), []string{"m1", "m2"},
-			[]string{"group g: 2 per node; m3 still has 2 per node, resiliency_mode monitor (not enforced)"}},
+			[]string{limitOfG + "2 per node; m3 still has 2 per node, resiliency_mode monitor (not enforced)"}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			withScripted(t, func(t *testing.T, c *scripted) {
@@ -215,22 +217,22 @@ func TestDeletedGroupThatANodeStillHasIsNotCalledUnknown(t *testing.T) {
 func TestLogNamesOnlyNodesThatStayOutdated(t *testing.T) {
 	withScripted(t, func(t *testing.T, c *scripted) {
 		c.publish(setGroups(limited("a", 2)), "m1")
-		require.Equal(t, []string{"group g: 2 per node"}, c.logAfter(time.Second))
+		require.Equal(t, []string{limitOfG + "2 per node"}, c.logAfter(time.Second))
 		c.publish(setGroups(limited("a", 2)), allNodes...)
 		require.Empty(t, c.logAfter(time.Minute))
 
 		c.publish(setGroups(limited("a", 5)), "m1", "m3")
-		require.Equal(t, []string{"group g: 5 per node", "group g: 5 per node; m2 still has 2 per node"}, c.logAfter(time.Minute))
+		require.Equal(t, []string{limitOfG + "5 per node", limitOfG + "5 per node; m2 still has 2 per node"}, c.logAfter(time.Minute))
 		c.publish(setGroups(limited("a", 5)), allNodes...)
-		require.Equal(t, []string{"group g: all nodes that are up now agree on it"}, c.logAfter(time.Minute))
+		require.Equal(t, []string{`all running nodes now have the same settings for group "g"`}, c.logAfter(time.Minute))
 
 		c.publish(setGroups(), "m1", "m2")
-		require.Equal(t, []string{"group g: deleted", "group g: deleted; m3 still has it, with 5 per node"}, c.logAfter(time.Minute))
+		require.Equal(t, []string{`group "g" was deleted`, `group "g" was deleted; m3 still has it, with 5 per node`}, c.logAfter(time.Minute))
 
 		// The outdated node does not become right by being the only one.
 		c.do("kill", control.Request{Node: "m1"})
 		c.do("kill", control.Request{Node: "m2"})
-		require.NotContains(t, fmt.Sprint(c.logAfter(time.Minute)), "group g")
+		require.NotContains(t, fmt.Sprint(c.logAfter(time.Minute)), `group "g"`)
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/internal/livenet"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -28,7 +29,26 @@ func (c *Controller) changeLinks(r Request) (string, error) {
 		MaxLatency: time.Duration(r.Latency.Max),
 	}
 	link := &livenet.Fault{Sides: sides, OneWay: r.OneWay, Path: path}
-	return c.beginFaults([]*Fault{{Description: link.String(), link: link}}, r.For, c.sendLinks)
+	return c.beginFaults([]*Fault{{Description: link.String(), inWords: describeLinks(link), link: link}}, r.For, c.sendLinks)
+}
+
+// describeLinks returns a text such as "a network partition between [m1] and [m2, m3]".
+func describeLinks(f *livenet.Fault) string {
+	var sides []string
+	for _, side := range f.Sides {
+		sides = append(sides, "["+strings.Join(side, ", ")+"]")
+	}
+	where := "between " + safetext.Enumerate(sides)
+	if f.OneWay {
+		where = "of the traffic from " + strings.Join(sides, " to ")
+	}
+	switch {
+	case f.Blocked:
+		return "a network partition " + where
+	case f.MinLatency == f.MaxLatency:
+		return fmt.Sprintf("a %v network delay %s", f.MinLatency, where)
+	}
+	return fmt.Sprintf("a %v..%v network delay %s", f.MinLatency, f.MaxLatency, where)
 }
 
 // resolveSides returns the names of the nodes on each side.

@@ -70,7 +70,7 @@ func (c ModeChange) describe(switches wlm.Switches) string {
 		return text
 	}
 
-	text := fmt.Sprintf("group %s: resiliency_mode is now %s", c.Group, c.Mode)
+	text := fmt.Sprintf("group %q: resiliency_mode is now %s", c.Group, c.Mode)
 	switch {
 	case c.Mode != string(cluster.Monitor):
 		text += " instead of monitor"

@@ -27,8 +27,8 @@ func TestSearchesThatHangAreCountedAsInFlight(t *testing.T) {
 			tally.Send()
 		}
 		time.Sleep(3 * time.Second)
-		require.Regexp(t, `^load "l": recent outcomes \(at most 10s old\): served\. `, <-lines)
-		require.Regexp(t, `^load "l": recent outcomes \(at most 10s old\): no responses\. .* 1 served, .* 10 in flight$`, <-lines)
+		require.Regexp(t, `^load "l": in the last 10s, searches were served\. `, <-lines)
+		require.Regexp(t, `^load "l": in the last 10s, no search got a response\. .* 1 served, .* 10 in flight$`, <-lines)
 		require.Empty(t, lines)
 
 		require.EqualValues(t, 15, f.Status(t.Context()).Loads[0].InFlight)

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -54,9 +55,9 @@ func (n *narrator) logOutdated(s *Status) {
 		if g.Outdated == nil && !slices.ContainsFunc(g.Unpublished, hasStarted) {
 			continue
 		}
-		after := "group " + g.Name + ": all nodes that are up now agree on it"
+		after := fmt.Sprintf("all running nodes now have the same settings for group %q", g.Name)
 		if g.Deleted {
-			after = "group " + g.Name + ": no node that is up still has the deleted group"
+			after = fmt.Sprintf("no running node has the deleted group %q any more", g.Name)
 		}
 		outdated["group "+g.ID] = outdatedLines{g.String(), after}
 	}

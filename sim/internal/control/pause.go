@@ -26,7 +26,7 @@ func (c *Controller) pauseNodes(r Request) (string, error) {
 	}
 	var faults []*Fault
 	for _, m := range targets {
-		faults = append(faults, &Fault{Description: "pause " + m.Name, on: m})
+		faults = append(faults, &Fault{Description: "pause " + m.Name, inWords: "a pause that freezes " + m.Name, on: m})
 	}
 	id, err := c.beginFaults(faults, r.For, func() (err error) {
 		for _, m := range targets {

@@ -52,7 +52,7 @@ func changedSwitches(profile string, switches wlm.Switches) map[string]string {
 	return changed
 }
 
-// ProfileText returns a line such as "profile reviewed, with acquire=rollback", or "" for the status
+// ProfileText returns a line that ends like "profile reviewed, with acquire=rollback", or "" for the status
 // of an earlier release. It is no method, because package simtest exports Status.
 func ProfileText(s *Status) string {
 	if s.Profile == "" {
@@ -62,8 +62,9 @@ func ProfileText(s *Status) string {
 	for _, name := range slices.Sorted(maps.Keys(s.Switches)) {
 		changed = append(changed, name+"="+s.Switches[name])
 	}
+	text := "the nodes imitate this version of OpenSearch's throttling: profile " + s.Profile
 	if changed == nil {
-		return "profile " + s.Profile
+		return text
 	}
-	return "profile " + s.Profile + ", with " + strings.Join(changed, ", ")
+	return text + ", with " + strings.Join(changed, ", ")
 }

@@ -9,18 +9,19 @@ import (
 )
 
 func TestStatusNamesTheProfileAndChangedSwitches(t *testing.T) {
+	const prefix = "the nodes imitate this version of OpenSearch's throttling: profile "
 	textFor := func(switches wlm.Switches) string {
 		c := New(nil, false)
 		defer c.Close()
 		c.ShowProfile(switches)
 		return ProfileText(c.Status(t.Context()))
 	}
-	require.Equal(t, "profile reviewed", textFor(wlm.Switches{}))
+	require.Equal(t, prefix+"reviewed", textFor(wlm.Switches{}))
 	for _, name := range wlm.Profiles() {
 		switches, err := wlm.Profile(name)
 		require.NoError(t, err)
-		require.Equal(t, "profile "+name, textFor(switches))
+		require.Equal(t, prefix+name, textFor(switches))
 		switches.DimensionKey = "by"
-		require.Equal(t, "profile "+name+", with dimension_key=by", textFor(switches))
+		require.Equal(t, prefix+name+", with dimension_key=by", textFor(switches))
 	}
 }

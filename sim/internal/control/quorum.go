@@ -82,6 +82,27 @@ func (s *Status) checkQuorum() {
 	}
 }
 
+// DescribeCutOff returns a sentence for each way in which partitions have cut nodes off.
+func DescribeCutOff(s *Status) (sentences []string) {
+	var fromMajority, fromLeader []string
+	for i := range s.Nodes {
+		switch n := &s.Nodes[i]; {
+		case !n.CutOff || len(n.PartitionedFrom) == 0:
+		case s.inMinority(n):
+			fromMajority = append(fromMajority, n.Name)
+		default:
+			fromLeader = append(fromLeader, n.Name)
+		}
+	}
+	if fromMajority != nil {
+		sentences = append(sentences, safetext.Enumerate(fromMajority)+" cannot reach a majority of the voting nodes.")
+	}
+	if fromLeader != nil {
+		sentences = append(sentences, safetext.Enumerate(fromLeader)+" cannot reach the leader.")
+	}
+	return sentences
+}
+
 // DescribeAbsentVoters says in sentences which voters are missing and whether the others have a quorum,
 // whether or not there is a leader at the moment. At least one voter must be missing.
 func DescribeAbsentVoters(s *Status) string {

@@ -44,27 +44,6 @@ func CountsOf(s Searches) outcome.Counts {
 	return c
 }
 
-// String returns the counts in one line.
-func (s Searches) String() string {
-	c, m := CountsOf(s), &outcome.Metrics
-	shown := []outcome.Metric{m.Served, m.Partial, m.Throttled, m.Rejected, m.Errors}
-	if s.Partial+s.TimedOut > 0 {
-		shown[0] = m.ServedInFull
-	}
-	timedOut := m.TimedOut
-	if s.PartialTimedOut > 0 { // These are among the partial ones already.
-		timedOut = m.OnlyTimedOut
-	}
-	text := c.List(append(shown, c.NonZero([]outcome.Metric{timedOut, m.GaveUp, m.InFlight})...))
-	if causes := c.ListCauses(); causes != "" {
-		text += " (429s: " + causes + ")"
-	}
-	if causes := c.ListErrors(); causes != "" {
-		text += " (errors: " + causes + ")"
-	}
-	return text
-}
-
 // Count counts a response.
 func (s *Searches) Count(r load.Response) {
 	c := CountsOf(*s)

@@ -148,9 +148,9 @@ func TestLoadRowsHistoryAndLogAddUpToItsTotals(t *testing.T) {
 
 		lines := l.rest()
 		require.Len(s.t, lines, 6, "the start, three seconds, the end and the result")
-		require.Equal(s.t, []string{"load ctl-1 started: 50/s for 3500ms via m1, m2, in group g"}, lines[0].Events)
+		require.Equal(s.t, []string{`load "ctl-1" started: sending searches at 50/s for 3500ms to m1, m2, in group "g"`}, lines[0].Events)
 		require.Empty(s.t, lines[1].Events)
-		require.Equal(s.t, []string{"m1 killed"}, lines[2].Events)
+		require.Equal(s.t, []string{"node m1 killed"}, lines[2].Events)
 		require.Empty(s.t, lines[3].Events)
 		require.Empty(s.t, s.Status(s.t.Context()).Loads)
 
@@ -166,7 +166,7 @@ func TestLoadRowsHistoryAndLogAddUpToItsTotals(t *testing.T) {
 		require.InDelta(s.t, 175, total.Served, 40)
 		require.Equal(s.t, console.LoadResult{Totals: total.Totals}, total, "no warning and nothing skipped")
 		require.Equal(s.t, []uint64{total.Served, total.Served, total.Served}, []uint64{inRows, inHistory, uint64(len(s.searches))})
-		s.locked(func() { require.Contains(s.t, s.log, "load ctl-1 ended: "+total.String()) })
+		s.locked(func() { require.Contains(s.t, s.log, `load "ctl-1" ended: `+total.String()) })
 
 		toKilled := 0
 		for _, r := range s.searches {
