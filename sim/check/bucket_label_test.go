@@ -31,6 +31,6 @@ func TestMessageNamesWhoHasRequestedAWronglySharedBucket(t *testing.T) {
 	} {
 		set := check.NewSet(wlm.Switches{}, scenario.PermitsBounded, scenario.BucketsDistinct)
 		observeAll(set, events(row.requests, acquired("over", 2, 1)))
-		require.Regexp(t, "incarnation 1, "+row.want+", search over: ", set.Finish(&check.Facts{})[0].Message, row.name)
+		require.Regexp(t, `search "over" \(`+row.want+`, node m1\) `, set.Finish(&check.Facts{})[0].Message, row.name)
 	}
 }

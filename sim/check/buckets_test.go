@@ -48,12 +48,12 @@ func TestBucketsDistinct(t *testing.T) {
 		{name: "nodes are apart", events: events(look("s", "bob", nil, "username", 1), look("t", "bob", nil, "username", 2, onNode("m2"))), want: check.Passed},
 		{name: "incarnations are apart", events: events(look("s", "bob", nil, "username", 1), look("t", "bob", nil, "username", 2, inIncarnation(2))), want: check.Passed},
 		{name: "a search without a principal", events: events(look("s", "", ab, "username", 1)), want: check.Failed, message: "a search without a principal was charged to a principal's bucket: "},
-		{name: "an unknown principal", events: events(noted, at(probe.AcquireBegin, "s", bucket(1), detail("username"))), want: check.Inconclusive, message: "the principal of search s on node m1 is unknown"},
+		{name: "an unknown principal", events: events(noted, at(probe.AcquireBegin, "s", bucket(1), detail("username"))), want: check.Inconclusive, message: `the principal of search "s" on node m1 is unknown`},
 		{name: "a nested search has the outer one's principal", events: events(nested("s", "s/1", 1), look("t", "bob", nil, "username", 1)), want: check.Passed},
 		{name: "a nested search of a nested one", events: events(nested("s", "s/1/2", 2), look("t", "bob", nil, "username", 1)), want: check.Failed, message: two},
-		{name: "a name that only looks nested", events: events(nested("s", "s/01", 1)), want: check.Inconclusive, message: "the principal of search s/01 on node m1 is unknown"},
+		{name: "a name that only looks nested", events: events(nested("s", "s/01", 1)), want: check.Inconclusive, message: `the principal of search "s/01" on node m1 is unknown`},
 		{name: "an unknown principal of a group that is throttled as a whole", events: events(at(probe.AcquireBegin, "s", bucket(1), detail("group"))), want: check.Passed},
-		{name: "an unknown attribute", events: events(look("s", "bob", nil, "tenant", 1)), want: check.Inconclusive, message: `attribute "tenant" of search s on node m1 is unknown`},
+		{name: "an unknown attribute", events: events(look("s", "bob", nil, "tenant", 1)), want: check.Inconclusive, message: `attribute "tenant" of search "s" on node m1 is unknown`},
 	})
 }
 

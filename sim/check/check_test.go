@@ -90,7 +90,7 @@ func TestAllChecksPassForACorrectRun(t *testing.T) {
 func TestAMessageHasTheFirstCaseAndTheNumberOfOthers(t *testing.T) {
 	r := runCheck(wlm.Switches{}, scenario.PermitsBounded, events(acquired("one", 2, 1), acquired("two", 3, 1)), &check.Facts{})
 	require.Equal(t, "a bucket's permit count was zero or over the limit after an acquire: "+
-		"node m1, incarnation 1, group g, bucket 0000000000000007, search one: 2 held, limit 1 in version 0, at 0s; and 2 more like it", r.Message)
+		"search \"one\" (group g, bucket 0000000000000007, node m1) brought the count to 2, under limit 1 of cluster state version 0, at 0s; the run had 2 more such violations", r.Message)
 }
 
 func BenchmarkObserveThrottled(b *testing.B) {
@@ -114,5 +114,5 @@ func BenchmarkObserveAdmitted(b *testing.B) {
 func TestMessagesHaveNoLongLine(t *testing.T) {
 	panicked := history.Event{Kind: history.Panicked, Node: "m1", Detail: strings.Repeat("é", 5000)}
 	r := runCheck(wlm.Switches{}, scenario.NoPanic, events(panicked), &check.Facts{})
-	require.Regexp(t, `^a node panicked: node m1, incarnation 0: é{300,350} \.\.\. é{90,100} at 0s$`, r.Message)
+	require.Regexp(t, `^a node panicked: node m1: é{300,350} \.\.\. é{90,100} at 0s$`, r.Message)
 }

@@ -60,7 +60,7 @@ func (c *contextsEnd) Observe(e *history.Event) {
 	c.exercised = c.exercised || !opens
 	if idle := e.At - reader.releasedAt; !opens && reader.users == 0 && idle >= reader.keepAlive {
 		c.fail("a scroll or point in time outlived its keep-alive",
-			"%v, context %s, search %s: unused for %v, keep-alive %v, at %v",
+			"%v still had context %s for search %q after %v without use, although its keep-alive is %v, at %v",
 			key.incarnation, step.Context, e.Search, idle.String(), reader.keepAlive.String(), e.At)
 	}
 

@@ -24,7 +24,7 @@ func TestContextsEnd(t *testing.T) {
 	testAll(t, scenario.ContextsEnd, []testCase{
 		{name: "used in time", events: then(used(time.Minute, "x"), released(time.Minute), used(110*time.Second, "x")), want: check.Passed},
 		{name: "used too late", events: then(used(61*time.Second, "x")), want: check.Failed,
-			message: late + "node m1, incarnation 1, context x, search page: unused for 1m0s, keep-alive 1m0s, at 1m1s"},
+			message: late + `node m1 still had context x for search "page" after 1m0s without use, although its keep-alive is 1m0s, at 1m1s`},
 		{name: "in use for longer", events: then(used(30*time.Second, "x"), used(5*time.Minute, "x")), want: check.Passed},
 		{name: "a search that is over does not use it", events: then(used(30*time.Second, "x"), released(40*time.Second), used(5*time.Minute, "x")), want: check.Failed, message: late},
 		{name: "a longer keep-alive", events: then(used(time.Minute, "x 5m0s"), released(time.Minute), used(5*time.Minute, "x")), want: check.Passed},

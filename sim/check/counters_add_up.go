@@ -85,7 +85,8 @@ func (c *countersAddUp) checkFinal(name incarnation, final *Incarnation) {
 	throttledTotal := uint64(c.throttledTotal[name])
 	if inStats+inDeletedGroups+uncounted != throttledTotal || throttled != throttledTotal {
 		c.fail("the throttled counters do not add up to the number of throttled searches",
-			"%v throttled %d: %d counted, %d counted against deleted groups, %d not counted; the coordinator recorded %d as throttled",
+			"%v throttled %d of its searches, but counted %d for existing groups, %d for deleted groups and %d for no group, "+
+				"and its coordinator recorded %d as throttled",
 			name, throttledTotal, inStats, inDeletedGroups, uncounted, throttled)
 	}
 }

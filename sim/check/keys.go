@@ -2,9 +2,10 @@ package check
 
 import (
 	"cmp"
-	"strconv"
+	"fmt"
 
 	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/history"
 )
 
@@ -16,8 +17,25 @@ type incarnation struct {
 
 func incarnationOf(e *history.Event) incarnation { return incarnation{e.Node, e.Incarnation} }
 
+// String names the process in a message. It mentions restarts only if the node has had one.
 func (i incarnation) String() string {
-	return "node " + i.node + ", incarnation " + strconv.Itoa(i.number)
+	if i.number <= 1 {
+		return "node " + i.node
+	}
+	return "node " + i.node + " after " + safetext.Count(i.number-1, "restart")
+}
+
+// searchLabel names a search in a message, as in `search "a" (group g, node m1)`.
+type searchLabel struct {
+	name        string
+	group       string // group is the ID of the search's group. The run replaces it with the name.
+	coordinator incarnation
+}
+
+func searchOf(e *history.Event) searchLabel { return searchLabel{e.Search, e.Group, incarnationOf(e)} }
+
+func (l searchLabel) String() string {
+	return fmt.Sprintf("search %q (group %s, %v)", l.name, l.group, l.coordinator)
 }
 
 // request identifies a search by its coordinating node and its name.

@@ -113,7 +113,7 @@ func TestAKnownBugIsAnExpectedFailureOnlyInItsWindow(t *testing.T) {
 			for _, all := range row.inside {
 				r := runCheck(row.switches, row.invariant, all, facts())
 				require.Equal(t, check.ExpectedFailure, r.Verdict, r.Message)
-				require.Contains(t, r.Message, "; known bug: "+bug.Why)
+				require.Contains(t, r.Message, "; known bug: "+check.DescribeBug(bug.Why))
 				require.Equal(t, check.Failed, runCheck(wlm.Switches{}, row.invariant, all, facts()).Verdict, "without the switch")
 			}
 			for _, all := range row.outside {
@@ -150,8 +150,8 @@ func TestEachKnownBugHasItsOwnExampleAndCount(t *testing.T) {
 	)
 	r := runCheck(s, scenario.BucketsDistinct, all, &check.Facts{})
 	require.Equal(t, check.ExpectedFailure, r.Verdict)
-	require.Regexp(t, `^.*comma1.*; and 1 more like it; known bug: names are joined and split on commas\n`+
-		`[^;]*blank[^;]*; known bug: names are trimmed when they are split$`, r.Message)
+	require.Regexp(t, `^.*comma1.*; the run had 1 more such violation; known bug: the node splits a name at a comma\n`+
+		`[^;]*blank[^;]*; known bug: the node trims the blanks around a name$`, r.Message)
 }
 
 func TestTheReviewedProfileHasNoKnownBugs(t *testing.T) {

@@ -20,7 +20,7 @@ type MultiSearch struct {
 type multiSearchOnce struct{ findings }
 
 func (c *multiSearchOnce) Finish(f *Facts) Result {
-	const format = "node %s, multi-search %s: %d items, %d served; runs of each item that ran: %v"
+	const format = "on node %s, multi-search %q had %d items, of which %d were served (runs of each item that ran: %v)"
 	for _, m := range f.MultiSearches {
 		c.exercised = c.exercised || len(m.Runs) > 0
 		switch {

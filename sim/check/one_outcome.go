@@ -74,7 +74,7 @@ func (c *oneOutcome) Observe(e *history.Event) {
 	case history.RequestSent:
 		c.exercised = true
 		if _, known := c.open[r]; known {
-			c.inconclusive("search %s was sent to node %s again before its response arrived", r.search, r.node)
+			c.inconclusive("search %q was sent to node %s again before its response arrived", r.search, r.node)
 		}
 		c.open[r] = pendingSearch{}
 	case string(probe.CoordinatorRead):
@@ -104,7 +104,7 @@ func (c *oneOutcome) begin(e *history.Event, r request) {
 		entry(c.incarnations, coordinator).seen[noResponse]++
 	case s.started != incarnation{}:
 		entry(c.incarnations, coordinator).seen[noResponse]++
-		c.fail("a search was started twice", "node %s, search %s, at %v", e.Node, e.Search, e.At)
+		c.fail("a search was started twice", "search %q on node %s, at %v", e.Search, e.Node, e.At)
 	default:
 		s.started = coordinator
 		c.open[r] = s
@@ -115,7 +115,7 @@ func (c *oneOutcome) answer(e *history.Event, r request) {
 	s, known := c.open[r]
 	if !known {
 		c.fail("a client received a response to a search that was not in progress",
-			"node %s, search %s, status %d, at %v", e.Node, e.Search, e.Status, e.At)
+			"search %q on node %s got status %d at %v", e.Search, e.Node, e.Status, e.At)
 		return
 	}
 	k := outcomeOfStatus(e.Status, s.reachedLimit)
@@ -126,7 +126,7 @@ func (c *oneOutcome) answer(e *history.Event, r request) {
 	c.neverStarted[e.Node]++
 	if k == completed {
 		c.fail("a client received a response to a search that no coordinator started",
-			"node %s, search %s, status %d, at %v", e.Node, e.Search, e.Status, e.At)
+			"search %q on node %s got status %d at %v", e.Search, e.Node, e.Status, e.At)
 	}
 }
 
@@ -147,7 +147,7 @@ func outcomeOfStatus(status int, reachedLimit bool) clientOutcome {
 
 func (c *oneOutcome) Finish(f *Facts) Result {
 	for _, r := range slices.SortedFunc(maps.Keys(c.open), compareRequests) {
-		c.fail("a client received no response to its search", "node %s, search %s", r.node, r.search)
+		c.fail("a client received no response to its search", "search %q on node %s", r.search, r.node)
 	}
 	c.checkIncarnations(f, "outcomes", c.checkFinal)
 	return c.result("no search was sent")
@@ -175,7 +175,7 @@ func (c *oneOutcome) checkFinal(name incarnation, final *Incarnation) {
 	notStarted := c.neverStarted[final.Node]
 	if total < t.started || total > t.started+notStarted {
 		c.fail("a coordinator does not have exactly one outcome for each search",
-			"%v: %d ended, %d started, %d sent but not started", name, total, t.started, notStarted)
+			"on %v, %d searches ended, but %d started, and %d more were sent but never started", name, total, t.started, notStarted)
 		return
 	}
 
@@ -186,8 +186,8 @@ func (c *oneOutcome) checkFinal(name incarnation, final *Incarnation) {
 		}
 		if outcomes[k] < t.seen[k] || outcomes[k] > most {
 			c.fail("a coordinator's outcomes differ from those that its clients saw",
-				"%v: %s %d, but clients saw %d, and %d got no response",
-				name, outcomeNames[k], outcomes[k], t.seen[k], t.seen[noResponse])
+				"%v counts %d searches as %s, but its clients saw %d such responses, and %d searches got no response",
+				name, outcomes[k], outcomeNames[k], t.seen[k], t.seen[noResponse])
 		}
 	}
 }

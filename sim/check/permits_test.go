@@ -62,7 +62,7 @@ func TestAPermitIsReleasedOnce(t *testing.T) {
 	again.ReleasedAgain = 2
 	testAll(t, scenario.PermitsReturn, []testCase{
 		{name: "once", events: events(admittedRun("a")), facts: facts(countersOf(1, 0, 0)), want: check.Passed},
-		{name: "twice", events: events(admittedRun("a")), facts: facts(again), want: check.Failed, message: "a permit was released twice: node m1, incarnation 1, double releases: 2"},
+		{name: "twice", events: events(admittedRun("a")), facts: facts(again), want: check.Failed, message: "a permit was released twice: node m1 counted 2 double releases"},
 	})
 }
 
@@ -86,7 +86,7 @@ func TestNoPanic(t *testing.T) {
 	require.Regexp(t, `^a panic was caught: runtime error: index out of range .*, in check/permits_test\.go:\d+$`, caught[1].Detail)
 	testAll(t, scenario.NoPanic, []testCase{
 		{name: "none", events: events(admittedRun("a")), want: check.Passed},
-		{name: "one", events: caught[:1], want: check.Failed, message: "a node panicked: node m1, incarnation 1: a panic was caught: why"},
+		{name: "one", events: caught[:1], want: check.Failed, message: "a node panicked: node m1: a panic was caught: why"},
 	})
 }
 
@@ -169,10 +169,10 @@ func TestPermitsReturn(t *testing.T) {
 	testAll(t, scenario.PermitsReturn, []testCase{
 		{name: "all back", events: events(admittedRun("a")), facts: facts(idle), want: check.Passed},
 		{name: "facts are missing", want: check.NotChecked, message: "the nodes' permits were not read"},
-		{name: "a search is still running", facts: facts(running), want: check.Inconclusive, message: "searches are still running on node m1, incarnation 1"},
-		{name: "a bucket is left", facts: facts(left), want: check.Failed, message: "permits are still held although no search is running: node m1, incarnation 1, group g: held 3, buckets 1"},
+		{name: "a search is still running", facts: facts(running), want: check.Inconclusive, message: "searches are still running on node m1"},
+		{name: "a bucket is left", facts: facts(left), want: check.Failed, message: "permits are still held although no search is running: node m1 still counts 3 permits in 1 bucket of group g"},
 		{name: "the throttle has lost a permit", events: events(acquired("a", 1, 1)), facts: facts(idle), want: check.Failed,
-			message: "a finished search never released its permit: node m1, incarnation 1, bucket 0000000000000007, search a"},
+			message: "a finished search never released its permit: search \"a\" (bucket 0000000000000007, node m1)"},
 		{name: "of an incarnation without facts", events: events(acquired("a", 1, 1)), facts: facts(second), want: check.Passed},
 		{name: "permits left on one node while another is busy", facts: facts(running, func() check.Incarnation { l := left; l.Node = "m2"; return l }()),
 			want: check.Failed, message: "permits are still held although no search is running: node m2"},

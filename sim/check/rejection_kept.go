@@ -143,10 +143,10 @@ func (c *rejectionKept) checkOutcome(e *history.Event, r request) {
 	switch {
 	case e.Kind != history.RequestAnswered:
 		c.failIn(search.open, "a search ran although its bucket was full",
-			"%v, group %s, search %s reached %s at %v", incarnationOf(e), e.Group, e.Search, e.Kind, e.At)
+			"%v was over the limit, but went on to step %s at %v", searchOf(e), e.Kind, e.At)
 	case e.Status != 0 && e.Status != http.StatusTooManyRequests:
 		c.fail("a search did not get a 429 although its bucket was full",
-			"node %s, search %s got status %d at %v", e.Node, e.Search, e.Status, e.At)
+			"search %q on node %s got status %d at %v", e.Search, e.Node, e.Status, e.At)
 	}
 }
 

@@ -23,7 +23,7 @@ func TestRejectionKept(t *testing.T) {
 	testAll(t, scenario.RejectionKept, []testCase{
 		{name: "refused", events: events(refusedRun("a")), want: check.Passed},
 		{name: "admitted", events: events(admittedRun("a")), want: idle},
-		{name: "run", events: swallowedRun("a"), want: check.Failed, message: ran + "node m1, incarnation 1, group g, search a reached coordinator.fanned_out"},
+		{name: "run", events: swallowedRun("a"), want: check.Failed, message: ran + `search "a" (group g, node m1) was over the limit, but went on to step coordinator.fanned_out`},
 		{name: "run on no data node", events: events(rejected("a"), at(probe.Merged, "a")), want: check.Failed, message: ran},
 		{name: "answered as if it had run", events: events(rejected("a"), answered("a", 200)), want: check.Failed, message: told},
 		{name: "answered as if it had failed", events: events(rejected("a"), answered("a", 500)), want: check.Failed, message: told},
@@ -47,7 +47,7 @@ func TestRejectionAttribution(t *testing.T) {
 		{name: "of another incarnation", events: events(refusedRun("a")), facts: facts(func() check.Incarnation { l := countersOf(0, 1, 0, throttledOf("g", 1)); l.Number = 2; return l }()),
 			want: check.Failed, message: more},
 		{name: "facts are missing", want: check.NotChecked, message: "the nodes' counters were not read"},
-		{name: "cannot be read", facts: facts(unread), want: check.Inconclusive, message: "the counters of node m1, incarnation 1 cannot be read: a write was under way"},
+		{name: "cannot be read", facts: facts(unread), want: check.Inconclusive, message: "the counters of node m1 cannot be read: a write was under way"},
 	})
 }
 
@@ -64,14 +64,14 @@ func TestCountersAddUp(t *testing.T) {
 		{name: "of a group that was deleted", events: events(refusedRun("a")), facts: facts(countersOf(0, 1, 0)), want: check.Passed},
 		{name: "a search that ran although its bucket was full", events: swallowedRun("a"), facts: facts(countersOf(1, 0, 0, throttledOf("g", 0))), want: check.Passed},
 		{name: "a count is lost", events: events(refusedRun("a")), facts: facts(countersOf(0, 1, 0, throttledOf("g", 0))), want: check.Failed,
-			message: mismatch + "node m1, incarnation 1 throttled 1: 0 counted, 0 counted against deleted groups, 0 not counted; the coordinator recorded 1 as throttled"},
+			message: mismatch + "node m1 throttled 1 of its searches, but counted 0 for existing groups, 0 for deleted groups and 0 for no group, and its coordinator recorded 1 as throttled"},
 		{name: "counted twice", events: events(refusedRun("a")), facts: facts(countersOf(0, 1, 0, throttledOf("g", 2))), want: check.Failed, message: mismatch},
 		{name: "counted and also uncounted", events: events(refusedRun("a")), facts: facts(countersOf(0, 1, 1, throttledOf("g", 1))), want: check.Failed, message: mismatch},
 		{name: "rejected without an outcome", events: events(refusedRun("a")), facts: facts(countersOf(1, 0, 0, throttledOf("g", 1))), want: check.Failed, message: mismatch},
 		{name: "each incarnation has its own counters", events: events(refusedRun("a")),
 			facts: facts(countersOf(0, 1, 0, throttledOf("g", 1)), func() check.Incarnation { l := countersOf(0, 1, 0, throttledOf("g", 1)); l.Number = 2; return l }()),
-			want:  check.Failed, message: mismatch + "node m1, incarnation 2"},
+			want:  check.Failed, message: mismatch + "node m1 after 1 restart"},
 		{name: "facts are missing", want: check.NotChecked, message: "the nodes' counters were not read"},
-		{name: "cannot be read", facts: facts(unread), want: check.Inconclusive, message: "the counters of node m1, incarnation 1 cannot be read: a write was under way"},
+		{name: "cannot be read", facts: facts(unread), want: check.Inconclusive, message: "the counters of node m1 cannot be read: a write was under way"},
 	})
 }

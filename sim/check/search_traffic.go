@@ -106,7 +106,7 @@ func (t *searchTraffic) scan(s *modelSearch, to, where string, v reflect.Value) 
 			continue
 		}
 		sighting := func() string {
-			return fmt.Sprintf("%s in %s, from %s to %s, search %s", name, where, s.node.node, to, s.name)
+			return fmt.Sprintf("the name %s in %s, from %s to %s, for search %q", name, where, s.node.node, to, s.name)
 		}
 		if t.found.Sightings == 0 || t.found.OnlyKeys && where != inBucketKey {
 			t.found.First = sighting()

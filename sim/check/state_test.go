@@ -39,7 +39,7 @@ func TestVersionsForward(t *testing.T) {
 		{name: "a snapshot skips versions", events: events(applied(0), applied(9)), want: check.Passed},
 		{name: "an incarnation that ends while it notifies", events: events(applied(0), published(1), notify(1, "wlm")), want: check.Passed},
 		{name: "a new incarnation", events: events(applied(5), at(probe.ApplierPublished, "", version(0), inIncarnation(2))), want: check.Passed},
-		{name: "back", events: events(applied(0), applied(2), applied(1)), want: check.Failed, message: back + "node m1, incarnation 1: from 2 to 1"},
+		{name: "back", events: events(applied(0), applied(2), applied(1)), want: check.Failed, message: back + "node m1 went from version 2 to version 1"},
 		{name: "the same again", events: events(applied(0), applied(0)), want: check.Failed, message: back},
 		{name: "published while listeners wait", events: events(applied(0), published(1), notify(1, "wlm"), applied(2)), want: check.Failed, message: skipped},
 		{name: "a listener is left out", events: events(applied(0), published(1), notify(1, "wlm"), notified(1)), want: check.Failed, message: skipped},
@@ -153,7 +153,7 @@ func TestPrincipalStays(t *testing.T) {
 	testAll(t, scenario.PrincipalStays, []testCase{
 		{name: "no name found", facts: &check.Facts{Wire: &check.Wire{}}, want: check.Passed},
 		{name: "names found", facts: &check.Facts{Wire: &check.Wire{Sightings: 2, First: "m1 -> d1"}}, want: check.Failed,
-			message: "a user or role name left its node: m1 -> d1 (sightings of any user or role name: 2)"},
+			message: "a user or role name left its node: m1 -> d1 (user and role names found in all messages between nodes: 2)"},
 		{name: "no search for names", want: check.NotChecked, message: "no search with a user or role sent a request to another node"},
 	})
 }

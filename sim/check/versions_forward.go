@@ -46,11 +46,11 @@ func (c *versionsForward) publish(e *history.Event, p *publication) {
 	c.exercised = true
 	if p.published && e.Version <= p.version {
 		c.fail("a node published an older cluster state version",
-			"%v: from %d to %d at %v", incarnationOf(e), p.version, e.Version, e.At)
+			"%v went from version %d to version %d at %v", incarnationOf(e), p.version, e.Version, e.At)
 	}
 	if p.published && !p.notified {
 		c.fail("a listener skipped a version",
-			"%v: version %d was published before all listeners had %d, at %v",
+			"%v published version %d before all its listeners were notified of version %d, at %v",
 			incarnationOf(e), e.Version, p.version, e.At)
 	}
 	p.version = e.Version
@@ -63,14 +63,14 @@ func (c *versionsForward) notify(e *history.Event, p *publication) {
 	switch {
 	case !p.published || e.Version != p.version || p.notified:
 		c.fail("a listener was notified of a version that is not the published one",
-			"%v, listener %s: version %d, published %d, at %v",
+			"%v notified listener %q of version %d, but had published version %d, at %v",
 			incarnationOf(e), e.Listener, e.Version, p.version, e.At)
 		return
 	case !p.listenersKnown:
 		p.listeners = append(p.listeners, e.Listener)
 	case p.notifiedCount >= len(p.listeners) || p.listeners[p.notifiedCount] != e.Listener:
 		c.fail("the order of listener notifications changed",
-			"%v, listener %s: version %d, listener number %d of %q, at %v",
+			"%v notified listener %q of version %d in position %d, but the earlier order was %q, at %v",
 			incarnationOf(e), e.Listener, e.Version, p.notifiedCount+1, p.listeners, e.At)
 	}
 	p.notifiedCount++
@@ -79,7 +79,7 @@ func (c *versionsForward) notify(e *history.Event, p *publication) {
 func (c *versionsForward) end(e *history.Event, p *publication) {
 	if !p.published || e.Version != p.version || p.notified || p.notifiedCount < len(p.listeners) {
 		c.fail("a listener skipped a version",
-			"%v: version %d was reported as applied, published %d, %d of %d listeners were notified, at %v",
+			"%v reported version %d as applied, when it had published version %d and notified %d of its %d listeners, at %v",
 			incarnationOf(e), e.Version, p.version, p.notifiedCount, len(p.listeners), e.At)
 	}
 	p.notified, p.listenersKnown = true, true
