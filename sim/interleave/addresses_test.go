@@ -161,7 +161,7 @@ func TestAFailureBesideAMapOfPointersMayNotReplay(t *testing.T) {
 			fail(t)
 		})
 		o.requireFailure("failed assertion")
-		require.Contains(t, o.log, "the failure may not replay, because the body ranges over a map", name)
+		require.Contains(t, o.log, "the failure may not replay, because the test body ranges over a map", name)
 	}
 }
 
@@ -170,7 +170,7 @@ func TestABodyThatRepeatsDoesNotFallBackToSampling(t *testing.T) {
 		rangeOverPointers()
 		together(func() {})
 	})
-	require.Regexp(t, `(?s)is covered.*Not explored.*other orders of a map with pointer`, o.log, o.failure)
+	require.Regexp(t, `(?s)is covered.*not explored.*other orders of a map with pointer`, o.log, o.failure)
 }
 
 func TestOtherMapsDoNotFallBackToSampling(t *testing.T) {

@@ -69,5 +69,5 @@ func TestDeadlineReportsTheFailureThatASecondExplorationChecks(t *testing.T) {
 
 func TestDeadlineDoesNotShortenASearchWithoutAFailure(t *testing.T) {
 	o := exploreLate(t, correct)
-	require.Regexp(t, `(?s)Of those, 1000 were random.*\nEvery order of the lock, channel and atomic operations is covered`, o.log)
+	require.Regexp(t, `(?s)The other 1000 were random.*\nEvery order of the lock, channel and atomic operations is covered`, o.log)
 }

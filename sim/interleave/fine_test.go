@@ -135,7 +135,7 @@ func TestFineSchedulesFindAndReplayFailures(t *testing.T) {
 			found := explore(t, options, c.body)
 			found.requireFailure(c.kind)
 			require.Regexp(t, `^fine\d+`, found.schedule())
-			require.Contains(t, found.failure, "This is a fine schedule")
+			require.Contains(t, found.failure, "one of the random schedules")
 			require.LessOrEqual(t, len(strings.Fields(found.schedule())), 4, "the schedule is not minimized")
 			requireReplay(t, options, c.body, found)
 		})
@@ -276,7 +276,7 @@ func TestFineSchedulesRaiseNoFalseAlarm(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := explore(t, interleave.Options{Schedules: 600}, body)
-			require.Regexp(t, `(?s)^no failure found in \d+ schedules .*\nOf those, \d{2,} were random`, o.log, o.failure)
+			require.Regexp(t, `(?s)^no failure found in \d+ schedules .*\nThe other \d{2,} were random`, o.log, o.failure)
 		})
 	}
 }
@@ -297,7 +297,7 @@ func TestStepsOfFineSchedulesBringNoLimitCloser(t *testing.T) {
 		})
 		assert.NoError(t, ctx.Err())
 	})
-	require.Regexp(t, `(?s)^no failure found in 20 schedules .*\nOf those, [1-9]\d* were random`, o.log, o.failure)
+	require.Regexp(t, `(?s)^no failure found in 20 schedules .*\nThe other [1-9]\d* were random`, o.log, o.failure)
 }
 
 func TestFineSchedulesDoNotPreemptExcludedPackages(t *testing.T) {
@@ -310,7 +310,7 @@ func TestFineSchedulesDoNotPreemptExcludedPackages(t *testing.T) {
 	}
 	explore(t, interleave.Options{Packages: []string{own + "/..."}}, body).requireFailure("failed assertion")
 	o := explore(t, interleave.Options{Packages: []string{own}}, body)
-	require.Contains(t, o.log, "Of those, 1000 were random", o.failure)
+	require.Contains(t, o.log, "The other 1000 were random", o.failure)
 }
 
 // A parallel test that waited for the lock would stop its own controller.
@@ -330,10 +330,10 @@ func TestFineSchedulesDoNotPreemptTheHolderOfAnOutsideLock(t *testing.T) {
 			}
 		})
 	})
-	require.Contains(t, o.log, "Of those, 1000 were random", o.failure)
+	require.Contains(t, o.log, "The other 1000 were random", o.failure)
 	require.False(t, observed.Load())
-	require.Regexp(t, `(?s)Not explored.*under a lock from outside the body`, o.log)
-	require.NotContains(t, explore(t, interleave.Options{Schedules: 100}, correct).log, "outside the body")
+	require.Regexp(t, `(?s)not explored.*holds a lock from outside the test body`, o.log)
+	require.NotContains(t, explore(t, interleave.Options{Schedules: 100}, correct).log, "outside the test body")
 }
 
 func TestFineSchedulesCountWithinTheBudget(t *testing.T) {
@@ -343,7 +343,12 @@ func TestFineSchedulesCountWithinTheBudget(t *testing.T) {
 			runs++
 			waitWithoutLoop(t, true)
 		})
-		require.Regexp(t, fmt.Sprintf(`(?s)in %d schedules .*\nOf those, %d were random`, budget, budget/10), o.log, o.failure)
+		require.Contains(t, o.log, fmt.Sprintf("in %d schedules ", budget), o.failure)
+		if fine := budget / 10; fine > 0 {
+			require.Regexp(t, fmt.Sprintf(`\nIn %d of them.*\nThe other %d were random`, budget-fine, fine), o.log)
+		} else {
+			require.NotContains(t, o.log, "were random")
+		}
 		require.Equal(t, 1+budget, runs, "one run before the search does what a process does only once")
 	}
 }
@@ -369,8 +374,8 @@ func TestAFineFailureThatDoesNotRepeatIsDroppedAndNamed(t *testing.T) {
 				together(func() {})
 			})
 			require.Empty(t, o.failure)
-			require.Regexp(t, `warning: a fine schedule was dropped, .*\n.*only once\n  WLMSIM_SCHEDULE='fine\d+`, o.log)
-			require.Regexp(t, `(?s)Of those, 999 were random.*Not explored.*fine schedules that failed and were dropped \(1\)`, o.log)
+			require.Regexp(t, `warning: the failure of a random schedule was ignored, .*\n.*only once\n  WLMSIM_SCHEDULE='fine\d+`, o.log)
+			require.Regexp(t, `(?s)The other 999 were random.*not explored.*random schedules whose failure was ignored, .* \(1\)`, o.log)
 		})
 	}
 }
@@ -404,7 +409,7 @@ func TestThreeDroppedFailuresEndTheSample(t *testing.T) {
 		}
 		together(func() {})
 	})
-	require.Contains(t, o.log, "failed and were dropped (3)", o.failure)
+	require.Contains(t, o.log, "as the warnings above explain (3)", o.failure)
 	require.Equal(t, 3, strings.Count(o.log, "WLMSIM_SCHEDULE='fine"))
 	require.Less(t, runs, 120)
 }
@@ -426,7 +431,7 @@ func manyCalls(t testing.TB) {
 func TestManyLibraryCallsAreNoLivelock(t *testing.T) {
 	options := interleave.Options{Schedules: 20, MaxSteps: 200}
 	o := explore(t, options, manyCalls)
-	require.Regexp(t, `(?s)^no failure found in 20 schedules .*\nOf those, [1-9]\d* were random`, o.log, o.failure)
+	require.Regexp(t, `(?s)^no failure found in 20 schedules .*\nThe other [1-9]\d* were random`, o.log, o.failure)
 
 	kind, warnings := interleave.ExploreWithFreeYields(t, options, 10, manyCalls)
 	require.Empty(t, kind)
@@ -469,11 +474,11 @@ func TestLongFineSchedulesEndTheSampleEarly(t *testing.T) {
 		rand.Int() // Random values keep the search going.
 		manyCalls(t)
 	})
-	require.Regexp(t, `(?s)^no failure found in \d+ schedules .*\nOf those, [1-9] were random`, o.log, o.failure)
+	require.Regexp(t, `(?s)^no failure found in \d+ schedules .*\nThe other [1-9] were random`, o.log, o.failure)
 }
 
 func TestAPassNamesDueTimers(t *testing.T) {
-	const gap = "a timer that is already due"
+	const gap = "when that timer is already due"
 	stopAfter := func(delay time.Duration) string {
 		return explore(t, interleave.Options{Schedules: 9}, func(t testing.TB) {
 			time.AfterFunc(delay, func() {}).Stop()

@@ -127,9 +127,9 @@ func TestSmallTestsAreExhaustedWithDefaultOptions(t *testing.T) {
 func TestTheSearchEndsEarlyOnlyUnderTheRaceDetector(t *testing.T) {
 	log := explore(t, interleave.Options{Schedules: 500}, independent).log
 	if interleave.DetectsRaces {
-		require.Regexp(t, `(?s)in 500 schedules .*\nOf those, 3\d\d were random.*\n.* is covered\.\n`, log)
+		require.Regexp(t, `(?s)in 500 schedules .*\nThe other 3\d\d were random.*\n.* is covered\.\n`, log)
 	} else {
-		require.Regexp(t, `(?s)in 500 schedules .*\nOf those, 250 were random.*\nEvery order of the lock, channel and atomic operations is covered.*Not explored.*data races \(add -race\)`, log)
+		require.Regexp(t, `(?s)in 500 schedules .*\nThe other 250 were random.*\nEvery order of the lock, channel and atomic operations is covered.*not explored.*data races \(to detect them`, log)
 	}
 }
 
@@ -251,11 +251,30 @@ func lockOrder(_ testing.TB, fixed bool) {
 	together(func() { lend(0, 1) }, func() { lend(1, 0) })
 }
 
+func TestADeadlockDoesNotCallAWaitingWriterAHolder(t *testing.T) {
+	o := explore(t, interleave.Options{}, func(testing.TB) {
+		var mu sync.RWMutex
+		together(func() {
+			mu.RLock()
+			defer mu.RUnlock()
+			mu.RLock()
+			defer mu.RUnlock()
+		}, func() {
+			mu.Lock()
+			defer mu.Unlock()
+		})
+	})
+	require.Contains(t, o.failure, "the lock is reserved for goroutine g2, which called RWMutex.Lock")
+	require.Contains(t, o.failure, "the lock is held by goroutine g1, which called RWMutex.RLock")
+}
+
 func TestADeadlockNamesWaitersAndHolders(t *testing.T) {
 	o := explore(t, interleave.Options{}, func(t testing.TB) { lockOrder(t, false) })
 	holds, waits := lineWith(t, "the first bucket"), lineWith(t, "the second bucket")
-	require.Contains(t, o.failure, "g1 waits in Mutex.Lock at "+waits+"\n    for g2, which called Mutex.Lock at "+holds+"\n")
-	require.Contains(t, o.failure, "g2 waits in Mutex.Lock at "+waits+"\n    for g1, which called Mutex.Lock at "+holds+"\n")
+	for waiter, holder := range map[string]string{"g1": "g2", "g2": "g1"} {
+		require.Regexp(t, waiter+" is blocked in Mutex.Lock at "+waits+"\n(    called by .*\n)*"+
+			"    the lock is held by goroutine "+holder+", which called Mutex.Lock at "+holds+"\n", o.failure)
+	}
 	require.Regexp(t, `step +body +g1 +g2\n`, o.failure)
 	require.Contains(t, o.failure, "preempted before Mutex.Lock at "+waits)
 	require.Regexp(t, `replay: WLMSIM_SCHEDULE='g1#3:g2' go test -overlay "\$\(wlmsim overlay\)" .*`+

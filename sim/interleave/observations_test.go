@@ -38,8 +38,8 @@ func TestPassSaysWhetherItLeftOutSinglePreemptions(t *testing.T) {
 	}
 
 	bounded := explore(t, interleave.Options{Schedules: 150}, body)
-	require.Regexp(t, `(?s)at up to 1 of its steps`, bounded.log, bounded.failure)
-	require.Contains(t, bounded.log, "only sampled:\n  - schedules in which one preempted goroutine stays paused")
+	require.Regexp(t, `(?s)in at most 1 scheduling decision`, bounded.log, bounded.failure)
+	require.Contains(t, bounded.log, "only sampled:\n  - long preemptions")
 	require.NotContains(t, bounded.log, gap)
 
 	exhausted := explore(t, interleave.Options{Schedules: 100}, func(testing.TB) {
@@ -48,5 +48,5 @@ func TestPassSaysWhetherItLeftOutSinglePreemptions(t *testing.T) {
 	})
 	require.Contains(t, exhausted.log, "is covered", exhausted.failure)
 	require.NotContains(t, exhausted.log, "single preemption")
-	require.NotContains(t, exhausted.log, "stays paused")
+	require.NotContains(t, exhausted.log, "long preemptions")
 }

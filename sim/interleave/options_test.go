@@ -31,7 +31,7 @@ func TestIgnoreLeaksAcceptsTheNameThatALeakPrints(t *testing.T) {
 	}
 	o := explore(t, defaults, withJanitor)
 	o.requireFailure("goroutine leak")
-	require.Less(t, strings.Count(o.failure, "moves to"), 3, "the table shows the ticks")
+	require.Less(t, strings.Count(o.failure, "clock advances to"), 3, "the table shows the ticks")
 	name := regexp.MustCompile(`Options.IgnoreLeaks: "(.+)"`).FindStringSubmatch(o.failure)
 	require.NotNil(t, name, o.failure)
 
@@ -42,7 +42,7 @@ func TestIgnoreLeaksAcceptsTheNameThatALeakPrints(t *testing.T) {
 		go func() { select {} }()
 	})
 	o.requireFailure("goroutine leak")
-	require.NotContains(t, o.failure, "g1 waits")
+	require.NotContains(t, o.failure, "g1 is blocked")
 }
 
 func TestMaxStepsBoundsASchedule(t *testing.T) {
@@ -79,15 +79,15 @@ func TestTimerHorizonSparesAGuardTimeout(t *testing.T) {
 	}
 	require.Contains(t, explore(t, interleave.Options{EarlyTimers: true}, guarded).failure, "Options.TimerHorizon")
 	o := explore(t, interleave.Options{TimerHorizon: 2 * time.Second, Schedules: 500}, guarded)
-	require.Regexp(t, `(?s)is covered.*Not explored.*Options.TimerHorizon`, o.log, o.failure)
+	require.Regexp(t, `(?s)is covered.*not explored.*Options.TimerHorizon`, o.log, o.failure)
 
 	explore(t, interleave.Options{TimerHorizon: time.Minute}, func(t testing.TB) { grantAgainstTimer(t, false) }).requireFailure("failed assertion")
 }
 
 func TestTimeoutEndsTheSearchWithAPass(t *testing.T) {
 	o := explore(t, interleave.Options{Timeout: time.Nanosecond}, correct)
-	require.Regexp(t, `(?s)no failure found in 1 schedules .*\nOf those, 0 were random.*\n.*limited by Options.Timeout \(1ns\).\n.*at up to 0 of its steps`, o.log, o.failure)
-	require.Regexp(t, `(?s)Of those, 1000 were random.*\nEvery order of the lock, channel and atomic operations is covered`, explore(t, interleave.Options{Timeout: time.Hour}, correct).log)
+	require.Regexp(t, `(?s)no failure found in 1 schedules .*\nThe search was limited by Options.Timeout \(1ns\).\nApart from round-robin scheduling, only a sample`, o.log, o.failure)
+	require.Regexp(t, `(?s)The other 1000 were random.*\nEvery order of the lock, channel and atomic operations is covered`, explore(t, interleave.Options{Timeout: time.Hour}, correct).log)
 }
 
 // The long loop makes the clock advance, so the failure is checked by a second exploration.
@@ -186,9 +186,9 @@ func TestADeadlockBesideATickerHasNoTicksInItsTable(t *testing.T) {
 		lostWakeUp(t, false)
 	})
 	o.requireFailure("deadlock")
-	require.Contains(t, o.failure, "the clock moves 60 times")
-	require.NotContains(t, o.failure, "moves to")
-	require.NotContains(t, o.failure, "g1 waits")
+	require.Contains(t, o.failure, "the simulated clock advances 60 times")
+	require.NotContains(t, o.failure, "clock advances to")
+	require.NotContains(t, o.failure, "g1 is blocked")
 
 	o = explore(t, options, func(t testing.TB) {
 		go heartbeat(t)
@@ -209,13 +209,13 @@ func TestADeadlockBeginsWithItsCycleAndGroupsWaiters(t *testing.T) {
 		together(append(slices.Repeat([]func(){wait}, 20), lock(&first, &second), lock(&second, &first))...)
 	})
 	assert.Regexp(t, `^deadlock: no goroutine can run
-  g21 waits in Mutex.Lock .*
-    for g22, .*
-  g22 waits in Mutex.Lock .*
-    for g21, .*
-  body waits in WaitGroup.Wait .*
+  goroutine g21 is blocked in Mutex.Lock .*
+    the lock is held by goroutine g22, .*
+  goroutine g22 is blocked in Mutex.Lock .*
+    the lock is held by goroutine g21, .*
+  the test body is blocked in WaitGroup.Wait .*
     called by .*
-  g1, g2, g3, g4 and 16 more wait in receive .*
+  goroutines g1, g2, g3, g4 and 16 more are blocked in channel receive .*
 
 `, o.failure)
 }

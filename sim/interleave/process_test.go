@@ -51,7 +51,7 @@ func TestFinalizersOfTheBodyNeverRun(t *testing.T) {
 		runtime.AddCleanup(new(handle), func(bool) { ran <- true }, true)
 		correct(t)
 	})
-	require.Regexp(t, `(?s)Not explored.*finalizers`, o.log, o.failure)
+	require.Regexp(t, `(?s)not explored.*finalizers`, o.log, o.failure)
 
 	runtime.SetFinalizer(new(handle), func(*handle) { ran <- false })
 	runtime.GC()
@@ -86,7 +86,7 @@ func TestAWorkerOutsideTheBodyIsNamedAndSurvives(t *testing.T) {
 				correct(t)
 			})
 			require.Contains(t, o.failure, "started at "+lineWith(t, "the worker"))
-			require.Contains(t, o.failure, "start and stop this one inside the body")
+			require.Contains(t, o.failure, "start and stop this one inside the test body")
 			call(jobs)
 		})
 	}

@@ -147,12 +147,12 @@ func TestALeakedGoroutineThatAwaitsALockDoesNotHideItsRace(t *testing.T) {
 func TestAPassSaysWhatItIsRelativeTo(t *testing.T) {
 	few := interleave.Options{Schedules: 200}
 	plain := explore(t, few, correct).log
-	require.Regexp(t, `^no failure found in 200 schedules .*\nOf those, \d+ were random.*\nEvery order of the lock, channel and atomic operations is covered\.(\nNot explored.*(\n  - .*)+)?\n$`, plain)
+	require.Regexp(t, `^no failure found in 200 schedules .*\nIn \d+ of them.*\nThe other \d+ were random.*\nEvery order of the lock, channel and atomic operations is covered\.(\nA bug could still hide.*(\n  - .*)+)?\n$`, plain)
 	require.Equal(t, !interleave.DetectsRaces, strings.Contains(plain, "data race"), plain)
 	require.NotContains(t, plain, "random values")
 
 	random := explore(t, few, func(t testing.TB) { rand.Int(); correct(t) }).log
-	require.Regexp(t, `(?s)in 200 schedules .* is covered.*Not explored.*other random values`, random)
+	require.Regexp(t, `(?s)in 200 schedules .* is covered.*not explored.*other random values`, random)
 
 	stopped := explore(t, interleave.Options{EarlyTimers: true, Schedules: 200}, func(t testing.TB) {
 		defer time.NewTimer(time.Second).Stop()
@@ -175,10 +175,10 @@ func TestAPassSaysWhatItIsRelativeTo(t *testing.T) {
 	require.Contains(t, ranged.log, "the order of sync.Map.Range", ranged.failure)
 
 	if interleave.ReportsAtomics() {
-		require.NotContains(t, plain, "function-style atomics")
+		require.NotContains(t, plain, "functions such as atomic.AddInt32")
 		return
 	}
-	require.Contains(t, plain, "- function-style atomics")
+	require.Contains(t, plain, "- races between calls of functions such as atomic.AddInt32")
 	// Only the test that executes them gets a warning.
-	require.Regexp(t, "warning: function-style atomics .* atomic.LoadInt32 at "+lineWith(t, "function-style"), explore(t, few, functionStyleLostUpdate).log)
+	require.Regexp(t, "warning: this build cannot preempt .* atomic.LoadInt32 at "+lineWith(t, "function-style"), explore(t, few, functionStyleLostUpdate).log)
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/origin"
 )
 
-const howToReportAtomics = "use interleave.Main or Enable without -overlay, or add -race"
+const howToReportAtomics = "run go test with -race, or drop its -overlay flag and call interleave.Main or interleave.Enable in TestMain"
 
 // reportsAtomics reports whether functions such as atomic.AddInt32 are preemption points in this build,
 // which it finds out by calling one. The compiler replaces those calls with machine instructions,
@@ -50,7 +50,8 @@ func (s *sites) checkSources() (warnings []string) {
 	}
 	if uses := s.executedAtomics(); len(uses) > 0 {
 		warnings = append(warnings, fmt.Sprintf(
-			"function-style atomics are no preemption points in this build, so races between them are missed: %s (%d in all); %s",
+			"this build cannot preempt a goroutine at the functions of sync/atomic, so it misses races between calls such as %s (%d in all). "+
+				"To explore those races, %s",
 			strings.Join(uses[:min(len(uses), maxListedUses)], ", "), len(uses), howToReportAtomics))
 	}
 	return warnings

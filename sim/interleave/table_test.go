@@ -77,6 +77,6 @@ func TestPanicInOnceFuncNamesTheUsersLine(t *testing.T) {
 			none.Add(1) // the nil counter
 		})()
 	})
-	require.Contains(t, o.failure, "panic: body at "+lineWith(t, "the nil counter")+": ")
+	require.Contains(t, o.failure, "panic: in the test body, at "+lineWith(t, "the nil counter")+": ")
 	require.NotContains(t, strings.Split(o.failure, "step by step:")[0], "oncefunc.go")
 }

@@ -47,7 +47,7 @@ func TestFatalEndsAnyGoroutineAndSkipsHelpers(t *testing.T) {
 			t.Log("not reached")
 		})
 	})
-	require.Contains(t, o.failure, "failed assertion: g1 at "+lineWith(t, "the caller")+": over by 1\n")
+	require.Contains(t, o.failure, "failed assertion: in goroutine g1, at "+lineWith(t, "the caller")+": over by 1\n")
 	require.Contains(t, o.failure, "deferred")
 	require.NotContains(t, o.failure, "not reached")
 }
@@ -103,7 +103,7 @@ func TestFailingTheOuterTestStopsTheExploration(t *testing.T) {
 	needHooks(t)
 	outer := &outcome{TB: t}
 	outer.test(defaults, func(testing.TB) { outer.Fail() })
-	require.Contains(t, outer.failure, "use the t that the body receives")
+	require.Contains(t, outer.failure, "use the t that the test body receives")
 }
 
 func TestLogThatMentionsAWarningStaysWhole(t *testing.T) {

@@ -134,6 +134,6 @@ func labelTicks(ticks []step, next step) {
 		ticks = ticks[:moves[len(moves)-1]+1]
 	}
 	for i := moves[0]; i < len(ticks); i++ {
-		ticks[i].groupLabel = fmt.Sprintf("the clock moves %d times", len(moves))
+		ticks[i].groupLabel = fmt.Sprintf("the simulated clock advances %d times", len(moves))
 	}
 }

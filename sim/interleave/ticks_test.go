@@ -33,7 +33,7 @@ func TestDeadlockNamesThePollerAndReachesTheLostPermit(t *testing.T) {
 	})
 	o.requireFailure("deadlock")
 	summary, table, _ := strings.Cut(o.failure, "step by step:")
-	require.Regexp(t, `(?s)body waits in .*\n  g2 keeps waking from time.Sleep at `+lineWith(t, "polls in vain"), summary)
+	require.Regexp(t, `(?s)body is blocked in .*\n  goroutine g2 keeps waking from time.Sleep at `+lineWith(t, "polls in vain"), summary)
 	require.Contains(t, table, lineWith(t, "keeps the permit"))
 	require.Less(t, strings.Count(o.failure, "\n"), 50, o.failure)
 }
@@ -74,8 +74,8 @@ func TestDeadlockBesideAHeartbeatComesFirstAndStaysShort(t *testing.T) {
 				time.Sleep(time.Minute)
 				<-make(chan int) // the true deadlock
 			})
-			require.Regexp(t, `^deadlock: .*\n  body waits in receive at `+lineWith(t, "the true deadlock"), o.failure)
-			require.NotContains(t, o.failure, "moves to")
+			require.Regexp(t, `^deadlock: .*\n  the test body is blocked in channel receive at `+lineWith(t, "the true deadlock"), o.failure)
+			require.NotContains(t, o.failure, "clock advances to")
 			require.Less(t, strings.Count(o.failure, "\n"), 25, o.failure)
 		})
 	}
@@ -144,7 +144,7 @@ func TestDeadlockReachesTheEndOfAPollerInTheSecondHalf(t *testing.T) {
 		together(acquire, acquire)
 	})
 	o.requireFailure("deadlock")
-	require.Regexp(t, `(?s)Bool.Store at .*starts, from a timer.*CompareAndSwap at `+lineWith(t, "polls for the permit"), o.failure)
+	require.Regexp(t, `(?s)Bool.Store at .*created by a timer.*CompareAndSwap at `+lineWith(t, "polls for the permit"), o.failure)
 	require.Less(t, strings.Count(o.failure, "\n"), 60, o.failure)
 }
 

@@ -135,14 +135,14 @@ var (
 func causeOfHang(stack string) string {
 	switch {
 	case waitsForChannel.MatchString(stack):
-		return "It waits for a channel that was created outside the body, perhaps in a package-level variable. " +
-			"That cannot be explored: create the channel inside the body."
+		return "It waits for a channel that was created outside the test body, perhaps in a package-level variable. " +
+			"That cannot be explored: create the channel inside the test body."
 	case waitsForWaitGroup.MatchString(stack):
-		return "It waits for a WaitGroup that counts goroutines outside the body. That cannot be explored: start them inside the body."
+		return "It waits for a WaitGroup that counts goroutines outside the test body. That cannot be explored: start them inside the test body."
 	}
-	cause := "It loops without reaching a preemption point, or waits for something outside the body, such as I/O or a lock. Such a wait cannot be explored."
+	cause := "It loops without reaching a preemption point, or waits for something outside the test body, such as I/O or a lock. Such a wait cannot be explored."
 	if !reportsAtomics() {
-		cause += " In this build, function-style atomics are no preemption points: " + howToReportAtomics + "."
+		cause += " This build cannot preempt at functions such as atomic.AddInt32. To change that, " + howToReportAtomics + "."
 	}
 	return cause
 }
