@@ -14,7 +14,7 @@ func drawnLine(f *scenario.File, seed uint64) string {
 	if drawn == nil {
 		return ""
 	}
-	return "\tdrawn: " + strings.Join(drawn, ", ") + "\n"
+	return "\trandom values that this seed chose: " + strings.Join(drawn, ", ") + "\n"
 }
 
 // logIneffectiveFaults logs the faults of a drawn file that had no effect, since they get no warning.

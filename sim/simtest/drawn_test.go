@@ -17,6 +17,6 @@ expect: [1 == 2]
 `
 	test, r := recorded(simtest.Options{Scenario: file}, func(*simtest.Cluster) {})
 	require.Len(t, r.Drawn, 1)
-	require.Contains(t, test.text.String(), "drawn: "+r.Drawn[0])
+	require.Contains(t, test.text.String(), "this seed chose: "+r.Drawn[0])
 	require.Contains(t, test.log.String(), "note: pause d2 had no effect")
 }

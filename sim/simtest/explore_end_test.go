@@ -57,7 +57,7 @@ func TestExploreEndsSoonAfterAFailure(t *testing.T) {
 	text, r := exploredUntil(time.Time{}, o)
 	require.Equal(t, check.Failed, r.Verdict)
 	require.Less(t, r.Exploration.Schedules, 12_000)
-	require.Contains(t, text, "never default > 0 failed")
+	require.Contains(t, text, "failed: never default > 0")
 	require.Contains(t, text, "sometimes c == 500 inconclusive")
 	require.Contains(t, text, "step by step")
 	require.Contains(t, text, "the exploration ended about 10,000 schedules after its first failure")
@@ -82,7 +82,7 @@ func TestExploreEndsAsInconclusiveBeforeTheDeadline(t *testing.T) {
 			row.o.Failures = filepath.Join(t.TempDir(), "failures")
 			text, r := exploredUntil(time.Now().Add(row.left), row.o)
 			require.Equal(t, check.Inconclusive, r.Verdict)
-			require.Regexp(t, "^simtest: inconclusive, "+row.want, text)
+			require.Regexp(t, "^simtest: the exploration was inconclusive\n\texplored: "+row.want, text)
 			require.Contains(t, text, "go test was about to time out")
 			require.NotContains(t, text, "failed")
 			require.NoDirExists(t, row.o.Failures)
@@ -122,10 +122,10 @@ expect: [never: one == 200]
 	text, r := exploredUntil(time.Now(), o)
 	require.Equal(t, check.Failed, r.Verdict)
 	require.Contains(t, text, "step by step")
-	require.Contains(t, text, "no time was left to shrink the failure: saved whole to "+path)
+	require.Contains(t, text, "No time was left to shrink the scenario, so it is saved unchanged in "+path)
 
 	text, _ = exploredUntil(time.Now(), o)
-	require.Contains(t, text, "reproduced from the fail file "+path)
+	require.Contains(t, text, "An earlier run of the test saved this failure in "+path)
 
 	// The saved failure no longer shows in its schedule, and there is no time for the others.
 	saved, err := os.ReadFile(path)
@@ -135,8 +135,8 @@ expect: [never: one == 200]
 	require.NoError(t, os.WriteFile(path, []byte(other), 0o600))
 	text, r = exploredUntil(time.Now(), o)
 	require.Equal(t, check.Inconclusive, r.Verdict)
-	require.Contains(t, text, "simtest: inconclusive, 1 schedule")
-	require.Contains(t, text, "while exploring the fail file "+path+", go test was about to time out")
+	require.Contains(t, text, "simtest: the exploration was inconclusive\n\texplored: 1 schedule")
+	require.Contains(t, text, "while exploring the failure that an earlier run saved in "+path+", go test was about to time out")
 	require.FileExists(t, path)
 }
 
@@ -145,12 +145,12 @@ func TestExploreAtTheDeadlineKeepsAnExpectedFailureThatFailsTheTest(t *testing.T
 		Scenario: "explore: {node: m1, actors: {one: [{search: one}], two: [{search: two}]}}\nexpect: [fails: one == 500]",
 		Failures: t.TempDir(), FailOnExpectedFailure: true,
 	})
-	require.Contains(t, text, "simtest: expected failure with FailOnExpectedFailure")
+	require.Contains(t, text, "simtest: the exploration had an expected failure, which fails the test because FailOnExpectedFailure is set")
 	require.Contains(t, text, "replay: WLMSIM_SCHEDULE='")
 }
 
 func TestOnlyAFirstLimitIsCalledLate(t *testing.T) {
-	const late = "searches skip the throttle until its listener has seen a limit"
+	const late = "a node enforces no limit until its cluster state listener has seen the first one"
 	rows := []struct {
 		name, admin string
 		isLate      bool

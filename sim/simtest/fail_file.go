@@ -46,7 +46,7 @@ func (x failFile) again(t TB, own *scenario.File, o explore.Options, failOnExpec
 	}
 	f, failure, err := shrink.Read(x.path)
 	if err != nil {
-		return nil, "", fmt.Errorf("cannot read the fail file; fix or delete it: %w", err)
+		return nil, "", fmt.Errorf("cannot read the file in which an earlier run saved its failure; fix or delete it: %w", err)
 	}
 	if failure.OfExpectation() { // Version 0.1.0 shrank such scenarios too, often to one that always fails.
 		f = own
@@ -58,16 +58,16 @@ func (x failFile) again(t TB, own *scenario.File, o explore.Options, failOnExpec
 	r, found, err := shrink.Again(f, failure, o)
 	switch {
 	case timedOut(err):
-		return r, fmt.Sprintf("%s\n\twhile exploring the fail file %s, %s",
+		return r, fmt.Sprintf("%s\n\twhile exploring the failure that an earlier run saved in %s, %s",
 			reportWithSteps(r, failOnExpected), x.path, timeoutAdvice), nil
 	case err != nil:
 		return nil, "", fmt.Errorf("%s: %w", x.path, err)
 	case found.Check != "":
 		small := shrink.Shrunk{File: f, Failure: found}
-		return r, fmt.Sprintf("%s\n\treproduced from the fail file %s: %s",
-			reportWithSteps(r, failOnExpected), x.path, small.Repeat(x.path)), nil
+		return r, fmt.Sprintf("%s\n\tAn earlier run of the test saved this failure in %s, and it still occurs.%s",
+			reportWithSteps(r, failOnExpected), x.path, x.advice(&small)), nil
 	case r.Verdict != check.Inconclusive && !end.stopped:
-		logf(t, "the fail file %s no longer fails and was deleted", x.path)
+		logf(t, "the failure that an earlier run saved in %s no longer occurs, so that file was deleted", x.path)
 		return nil, "", os.Remove(x.path)
 	}
 	return nil, "", nil // The saved failure may be in a schedule that was not executed.
@@ -102,17 +102,23 @@ func (x failFile) keep(ctx context.Context, f *scenario.File, r *result.Result, 
 		err = x.write(small.Text(x.path))
 	}
 	if err != nil {
-		return fmt.Sprintf("\n\tfail file not saved: %v", err)
+		return fmt.Sprintf("\n\tthe failure could not be saved: %v", err)
 	}
 
-	saved := "shrunk"
+	saved := "The smallest failing scenario that was found is saved in"
 	switch {
 	case isLate:
-		saved = "no time was left to shrink the failure: saved whole"
+		saved = "No time was left to shrink the scenario, so it is saved unchanged in"
 	case small.Whole:
-		saved = "saved whole"
+		saved = "The scenario and its failing schedule are saved in"
 	}
-	return fmt.Sprintf("\n\t%s to %s, which is explored first from now on: %s", saved, x.path, small.Repeat(x.path))
+	return fmt.Sprintf("\n\t%s %s.%s", saved, x.path, x.advice(small))
+}
+
+// advice returns the lines that say what the fail file is for, and how to replay it.
+func (x failFile) advice(saved *shrink.Shrunk) string {
+	return "\n\tAs long as that file fails, the test explores only that file." +
+		"\n\treplay that file without go test: " + saved.Repeat(x.path)
 }
 
 // unshrunk returns the scenario with the first failure of its exploration that a single schedule shows.

@@ -55,20 +55,20 @@ func sendAs(search func(simtest.Search) *simtest.PendingSearch, users ...string)
 var wlmsimLine = regexp.MustCompile(`(simtest/(node|run|plugin|cluster|search)|world/\w+)\.go:\d+`)
 
 func TestFailureBeginsWithTheInvariantInTheTestsNames(t *testing.T) {
-	const over = `^permits_bounded failed: .*incarnation 1, `
+	const over = `^invariant permits_bounded failed: .*:\n\t\tsearch `
 	for _, row := range []struct {
 		name, by, profile string
 		limiter           func() acquireFunc
 		users             []string
 		want              string
 	}{
-		{"user", "username", "", grantsAll, []string{"bob", "alice", "alice"}, over + `group g, user "alice", search search-3: 2 of 1`},
-		{"role of two users", "role", "", grantsAll, []string{"alice", "bob"}, over + `group g, role "ops", search search-2: `},
-		{"whole group", "group", "", grantsAll, []string{"alice", "bob"}, over + `group g, search search-2: `},
-		{"odd name", "username", "", grantsAll, []string{`%s "é"`, `%s "é"`}, over + `group g, user "%s \\"é\\"", search`},
-		{"name like a hash", "username", "", grantsAll, []string{"d4283c12ab2a8884", "d4283c12ab2a8884"}, over + `group g, user "d4283c12ab2a8884", `},
-		{"merged users", "username", "submitted", grantsAll, []string{"a,b", "a,c"}, over + `group g, users ("a,b", "a,c"|"a,c", "a,b"), search`},
-		{"lost permit", "username", "", neverReleases, []string{"alice"}, `^permits_return failed: .*group g, user "alice": after the last search`},
+		{"user", "username", "", grantsAll, []string{"bob", "alice", "alice"}, over + `"search-3" \(group g, user "alice", node m1\) .* to 2, although the limit is 1`},
+		{"role of two users", "role", "", grantsAll, []string{"alice", "bob"}, over + `"search-2" \(group g, role "ops", node m1\) `},
+		{"whole group", "group", "", grantsAll, []string{"alice", "bob"}, over + `"search-2" \(group g, node m1\) `},
+		{"odd name", "username", "", grantsAll, []string{`%s "é"`, `%s "é"`}, over + `\S+ \(group g, user "%s \\"é\\"", node`},
+		{"name like a hash", "username", "", grantsAll, []string{"d4283c12ab2a8884", "d4283c12ab2a8884"}, over + `\S+ \(group g, user "d4283c12ab2a8884", `},
+		{"merged users", "username", "submitted", grantsAll, []string{"a,b", "a,c"}, over + `\S+ \(group g, users ("a,b", "a,c"|"a,c", "a,b"), node`},
+		{"lost permit", "username", "", neverReleases, []string{"alice"}, `^invariant permits_return failed: .*\s+after the last search .* for group g, user "alice", `},
 	} {
 		o := limitedBy(row.by, row.limiter)
 		o.Profile = row.profile
@@ -84,7 +84,7 @@ func TestFailureBeginsWithTheInvariantInTheTestsNames(t *testing.T) {
 		t.Run(row.name+"/Node", func(t *testing.T) {
 			text := interleaved(t, few, o, func(_ testing.TB, n *simtest.SingleNode) { sendAs(n.Search, row.users...) })
 			requireReport(t, text)
-			require.Regexp(t, `serves search-1, sent at\s+simtest/first_line_test.go:\d+\n`, text)
+			require.Regexp(t, `serves search "search-1", sent at\s+simtest/first_line_test.go:\d+\n`, text)
 		})
 	}
 }
@@ -135,8 +135,9 @@ func TestExplorationBeginsWithTheInvariantInTheTestsNames(t *testing.T) {
 		  actors:
 		    one: [{search: first, group: g, user: "a,b"}, {search: second, group: g, user: "a,c"}]
 		`})
-	require.Regexp(t, `^buckets_distinct expected failure: .*group g by username, search second, principals "a,b" and "a,c"`, r.text.String())
-	require.Regexp(t, `\n\tsimtest: expected failure with FailOnExpectedFailure, the only schedule`, r.text.String())
+	require.Regexp(t, `^invariant buckets_distinct had an expected failure: .*\s+search "second" \(group g, node m1\) has the username "a,c", `+
+		`but counted against the limit of "a,b"\n\t\tknown bug: the node splits a name at a comma\n`, r.text.String())
+	require.Regexp(t, `\n\tsimtest: the exploration had an expected failure, which fails the test because FailOnExpectedFailure is set\n\texplored: the only schedule`, r.text.String())
 }
 
 // The starts of many searches from one line are a loop, of which the table omits the middle.
@@ -156,7 +157,7 @@ func TestTableNamesASearchWhoseStartIsOmitted(t *testing.T) {
 		time.Sleep(time.Second)
 		t.Fail()
 	})
-	require.Regexp(t, `wakes from time.Sleep at \S+ \(Acquire\) \(search-17\)\n`, text)
+	require.Regexp(t, `wakes from time.Sleep at \S+ \(in Acquire\) \(search-17\)\n`, text)
 }
 
 func TestRunThatFailsAnAssertionLogsNoUncheckedInvariants(t *testing.T) {
@@ -193,22 +194,22 @@ func TestNodeReportShowsOnlyTheUsersLines(t *testing.T) {
 		{"assertion", limitedBy("group", grantsAll), func(t testing.TB, n *simtest.SingleNode) {
 			sendAs(n.Search, "alice", "bob")
 			t.Error("mine")
-		}, `^failed assertion: body` + here + `: mine\n`},
+		}, `^failed assertion: in the test body,` + here + `: mine\n`},
 		{"invalid call", simtest.Options{}, func(_ testing.TB, n *simtest.SingleNode) {
 			n.Search(simtest.Search{Via: "nobody"})
-		}, `^failed assertion: body` + here + `: simtest: `},
+		}, `^failed assertion: in the test body,` + here + `: simtest: `},
 		{"listener", failingListener, func(_ testing.TB, n *simtest.SingleNode) {
 			n.Ask("put_group: late")
 		}, `^listener mine failed: .*no room\n`},
 		{"listener and Fatal", failingListener, func(t testing.TB, n *simtest.SingleNode) {
 			n.Ask("put_group: late")
 			t.Fatal("mine")
-		}, `(?s)^failed assertion: body` + here + `: mine\n.*body: simtest: listener mine failed`},
+		}, `(?s)^failed assertion: in the test body,` + here + `: mine\n.*in the test body: simtest: listener mine failed`},
 		{"panic", limitedBy("group", panics), func(_ testing.TB, n *simtest.SingleNode) {
 			n.Ask("search: mine, group: g")
-		}, `(?s)^no_panic failed: .*serves mine, sent` + here + `.*g\d+ \(mine\): simtest: no_panic`},
+		}, `(?s)^invariant no_panic failed: .*serves search "mine", sent` + here + `.*g\d+ \(mine\): simtest: invariant no_panic`},
 		{"several invariants", limitedBy("group", panicsInRelease), twoSearches,
-			`(?s)^no_panic failed: .*\n\tpermits_bounded failed: .*\n\tpermits_return failed: `},
+			`(?s)^invariant no_panic failed: .*\n\tinvariant permits_bounded failed: .*\n\tinvariant permits_return failed: `},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			text := interleaved(t, few, row.o, row.body)
@@ -231,11 +232,11 @@ func TestNodeReportOfAFailureAfterTheBody(t *testing.T) {
 			ended := make(chan struct{})
 			t.Cleanup(func() { close(ended) })
 			return withOneSlot(func() { <-ended })
-		}, `(?s)^deadlock: .*body waits in the cleanup of simtest.Node\n.*g\d+ \(search-1\), g\d+ \(search-2\) wait in receive`},
+		}, `(?s)^deadlock: .*body is blocked in the cleanup of simtest.Node\n.*g\d+ \(search-1\), g\d+ \(search-2\) are blocked in channel receive`},
 		{"assertion", func(t testing.TB) simtest.Options {
 			t.Cleanup(func() { t.Error("late") })
 			return withOneSlot(func() {})
-		}, `^failed assertion: body at simtest/first_line_test.go:\d+: late\n`},
+		}, `^failed assertion: in the test body, at simtest/first_line_test.go:\d+: late\n`},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			f := &fatal{TB: t}
@@ -278,7 +279,7 @@ func TestTableNamesTheSearchOfEachGoroutine(t *testing.T) {
 		require.NotEmpty(t, row, "%s in:\n%s", operation, text)
 		return strings.Index(row, "●")
 	}
-	require.Equal(t, lane("RWMutex.RLock"), lane("serves of-alice"), text)
-	require.Equal(t, lane("RWMutex.Lock"), lane("serves of-bob"), text)
-	require.NotEqual(t, lane("serves of-alice"), lane("serves of-bob"), text)
+	require.Equal(t, lane("RWMutex.RLock"), lane(`serves search "of-alice"`), text)
+	require.Equal(t, lane("RWMutex.Lock"), lane(`serves search "of-bob"`), text)
+	require.NotEqual(t, lane(`serves search "of-alice"`), lane(`serves search "of-bob"`), text)
 }

@@ -88,7 +88,7 @@ func TestTableDrawsTheLagInWhichTheUsersCodeRan(t *testing.T) {
 			n.PutGroup(simtest.Group{Name: "g", NodeLimit: 2})
 			time.Sleep(3 * time.Second)
 			t.Fail()
-		}, "┌│", `(?s)moves to 2s.*lag ┌`},
+		}, "┌│", `(?s)advances to 2s.*lag ┌`},
 		{"two nodes", func(t testing.TB) {
 			first, _ := nodeWithRegistry(t, 2*time.Second)
 			nodeWithLateGroup(t, 4*time.Second)

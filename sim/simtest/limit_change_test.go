@@ -111,8 +111,8 @@ func TestLimiterIsHeldToAChangedLimit(t *testing.T) {
 		before, after int    // searches around the change
 		failure       string // "" for a pass
 	}{
-		{"a sixth permit under 2", forgetful(0), "10", "put_group: g, node_limit: 2", 5, 1, overrun + "6 of 2"},
-		{"two waiters for one free permit", forgetful(time.Millisecond), "10", "put_group: g, node_limit: 2", 1, 2, overrun + "3 of 2"},
+		{"a sixth permit under 2", forgetful(0), "10", "put_group: g, node_limit: 2", 5, 1, overrun + "to 6, although the limit is 2"},
+		{"two waiters for one free permit", forgetful(time.Millisecond), "10", "put_group: g, node_limit: 2", 1, 2, overrun + "to 3, although the limit is 2"},
 		{"the last free permit", forgetful(0), "10", "put_group: g, node_limit: 2", 1, 1, ""},
 		{"waiting under a lowered limit", resizedByCallers, "10", "put_group: g, node_limit: 2", 3, 1, ""},
 		{"grants that return out of order", slowToReturn, "10", "put_group: g, node_limit: 1", 2, 1, ""},

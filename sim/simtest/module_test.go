@@ -106,11 +106,11 @@ func TestAModuleThatOnlyImportsSimtest(t *testing.T) {
 	// fail file is in its testdata.
 	out, err = tested("TestKnownBug")
 	require.Error(t, err, out)
-	require.Contains(t, out, "never default > 0 failed: forbidden outcome is possible")
+	require.Contains(t, out, "failed: never default > 0\n\t\tforbidden outcome is possible")
 	require.Contains(t, out, "go test -count=1 -run '^TestKnownBug$' example.org/client")
 	require.Regexp(t, `preempted at applier/applier.go:\d+`, out)
 	require.FileExists(t, filepath.Join(dir, "testdata", "wlmsim", "TestKnownBug.yaml"))
 	out, err = tested("TestKnownBug")
 	require.Error(t, err, out)
-	require.Contains(t, out, "reproduced from the fail file testdata/wlmsim/TestKnownBug.yaml")
+	require.Contains(t, out, "An earlier run of the test saved this failure in testdata/wlmsim/TestKnownBug.yaml")
 }

@@ -226,7 +226,7 @@ func TestPluginSearchRunsUnderEveryBudget(t *testing.T) {
 				n.Search(simtest.Search{Group: "g", Takes: takes})
 			}
 		})
-		require.Regexp(t, `(?s)^permits_\w+ failed.*found in schedule \d\d?\n`, failure, "%+v", bounds)
+		require.Regexp(t, `(?s)^invariant permits_\w+ failed.*found in schedule \d\d?\n`, failure, "%+v", bounds)
 	}
 }
 
@@ -269,7 +269,7 @@ func TestNodeWithASmallLimiterLosesNoSamples(t *testing.T) {
 		n.Search(slow)
 		n.Search(slow)
 	})
-	require.Regexp(t, `(?s)no failure found in 100 schedules .*\nOf those, 10 were random`, f.log, f.text)
+	require.Regexp(t, `(?s)no failure found in 100 schedules .*\nThe other 10 were random`, f.log, f.text)
 	require.LessOrEqual(t, unsampled, 46, "the first schedule, and half of the other 90")
 }
 
@@ -294,7 +294,7 @@ func TestNodeSuspensionInASpinLockIsNoLivelock(t *testing.T) {
 	}
 	f := exploreWithoutSamples(t, interleave.Options{Schedules: 20, MaxSteps: 1000}, spinning, threeQuickSearches)
 	require.Empty(t, f.text)
-	require.Contains(t, f.log, "at up to 0 of its steps")
+	require.Contains(t, f.log, "Apart from round-robin scheduling, only a sample")
 	require.Contains(t, f.log, "only sampled:\n  - some schedules with a single preemption (raise Options.Schedules)")
 	require.NotContains(t, f.log, "warning")
 }
@@ -329,6 +329,6 @@ func TestPluginSearchTakesNothingFromTheDefaultBudget(t *testing.T) {
 		}
 		all.Wait()
 	})
-	require.Regexp(t, `(?s)no failure found in 15999 schedules .*\nOf those, 1000 were random`, f.log, f.text)
+	require.Regexp(t, `(?s)no failure found in 15999 schedules .*\nThe other 1000 were random`, f.log, f.text)
 	require.Greater(t, samples, 5000+1000, "the plugin search owes further samples")
 }

@@ -44,25 +44,25 @@ func TestManualReportsShowThePlugin(t *testing.T) {
 			lostPermit: 1,
 		}},
 		{"TestBlocking", 40, map[string]int{
-			`g\d+ \(search-3\) waits in send at ` + line("blocks") + onlyUsersCaller: 1,
+			`g\d+ \(search-3\) is blocked in channel send at ` + line("blocks") + onlyUsersCaller: 1,
 			lostPermit: 1,
 		}},
 		{"TestOwnGoroutine", 100, map[string]int{
-			`  send at ` + line("requests"): 8,
-			`  send at ` + line("replies"):  8,
-			`…| at (wlm|coordinator)/`:      0,
+			`  channel send at ` + line("requests"): 8,
+			`  channel send at ` + line("replies"):  8,
+			`…| at (wlm|coordinator)/`:              0,
 		}},
 		{"TestRace", 45, map[string]int{
 			`  atomic.Int64.Load at ` + line("checks"):             3,
 			`preempted before atomic.Int64.Add at ` + line("acts"): 1,
-			`serves search-\d, sent at client/`:                    3,
+			`serves search "search-\d", sent at client/`:           3,
 			`step +g\d+ +g\d+ +g\d+ +clock\n`:                      1,
 			`…| at (wlm|coordinator)/`:                             0,
 		}},
-		{"TestPanicInNode", 30, map[string]int{"a node panicked: .*" + nilCounter: 1}},
-		{"TestPanicInRun", 60, map[string]int{"a node panicked: .*" + nilCounter: 1}},
+		{"TestPanicInNode", 30, map[string]int{"a node panicked:[[:space:]]+.*" + nilCounter: 1}},
+		{"TestPanicInRun", 60, map[string]int{"a node panicked:[[:space:]]+.*" + nilCounter: 1}},
 		{"TestPanicInListener", 60, map[string]int{
-			`a node panicked: .*, in ` + line("panics in wlmsim") + ` \(raised at cluster/\w+.go:\d+\)`: 1,
+			`a node panicked:[[:space:]]+.*, in ` + line("panics in wlmsim") + ` \(raised at cluster/\w+.go:\d+\)`: 1,
 		}},
 	} {
 		t.Run(row.test, func(t *testing.T) {

@@ -74,7 +74,7 @@ func TestPluginTableShowsThePluginsTimers(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			failure := interleaved(t, interleave.Options{}, withOneSlot(row.wait), failsAfterOneSearch)
-			require.Regexp(t, `starts, from a timer( of package \w+)?\n`, failure)
+			require.Regexp(t, `starts \(created by a timer( of package \w+)?\)\n`, failure)
 			require.NotRegexp(t, ` at (wlm|coordinator|datanode)/`, failure)
 		})
 	}
@@ -122,11 +122,11 @@ func TestPluginTableLabelsAcquireAndRelease(t *testing.T) {
 	failure := interleaved(t, interleave.Options{}, o, failsAfterOneSearch)
 
 	var labelled []string
-	for _, m := range regexp.MustCompile(`(\S+) at \S+ (\(Acquire\)|\(release\))`).FindAllStringSubmatch(failure, -1) {
+	for _, m := range regexp.MustCompile(`(\S+) at \S+ (\(in Acquire\)|\(in release\))`).FindAllStringSubmatch(failure, -1) {
 		labelled = append(labelled, m[1]+" "+m[2])
 	}
-	require.Equal(t, []string{"atomic.Int32.Add (Acquire)", "atomic.Int32.Add (release)"}, labelled, failure)
-	require.Regexp(t, `(?s)starts, from go at \S+\n.*Int32.Load at \S+\n`, failure, "the limiter's own goroutine")
+	require.Equal(t, []string{"atomic.Int32.Add (in Acquire)", "atomic.Int32.Add (in release)"}, labelled, failure)
+	require.Regexp(t, `(?s)starts \(created by the go statement at \S+\n.*Int32.Load at \S+\n`, failure, "the limiter's own goroutine")
 }
 
 func TestPluginTableLabelsAPreemptionOnlyInTheLimiter(t *testing.T) {
@@ -135,7 +135,7 @@ func TestPluginTableLabelsAPreemptionOnlyInTheLimiter(t *testing.T) {
 		acquired bool
 		want     string
 	}{
-		{"in the limiter", false, `preempted before atomic.Bool.CompareAndSwap at\s+\S+\s+\(Acquire\)\n`},
+		{"in the limiter", false, `preempted before atomic.Bool.CompareAndSwap at\s+\S+\s+\(in Acquire\)\n`},
 		{"in its caller", true, `preempted before \S+ at wlm/limiter.go:\d+\n`},
 	} {
 		t.Run(row.name, func(t *testing.T) {

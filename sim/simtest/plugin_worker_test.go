@@ -220,7 +220,7 @@ func TestNodeFailsALimiterThatAppliesALimitAtTheNextRelease(t *testing.T) {
 		}
 	}
 	failure := interleaved(t, interleave.Options{Schedules: 20}, withLimiter(limitOfOne, newStale), searchThenLimits(3))
-	require.Contains(t, failure, "it granted only 1 of 3")
+	require.Contains(t, failure, "granted only 1 permit for group g, although the limit is 3")
 }
 
 // The test takes about 870 steps. The spinning goroutines would add over 1,200 during the node's yields.
@@ -255,7 +255,7 @@ func TestYieldsToAPluginAddNoSchedule(t *testing.T) {
 		})
 		require.Empty(t, explored.text)
 		require.Contains(t, explored.log, "is covered")
-		return regexp.MustCompile(`\d+ schedules .*\nOf those, \d+`).FindString(explored.log)
+		return regexp.MustCompile(`\d+ schedules .*\n.*\nThe other \d+`).FindString(explored.log)
 	}
 	withoutYields := schedules("")
 	require.NotEmpty(t, withoutYields)

@@ -48,7 +48,7 @@ func TestEveryFailureOfARunHasItsSeedOnce(t *testing.T) {
 		r := &fullRecorder{}
 		test(r)
 		out := r.end()
-		require.Equal(t, 1, strings.Count(out, "seed 41; replay: WLMSIM_SEED=41 go test"), "%s:\n%s", name, out)
+		require.Equal(t, 1, strings.Count(out, "replay with the same random seed: WLMSIM_SEED=41 go test"), "%s:\n%s", name, out)
 	}
 
 	passing := &fullRecorder{}
@@ -73,7 +73,7 @@ func TestPassedExplorationGetsNoReplayForALaterFailure(t *testing.T) {
 	simtest.Explore(r, simtest.Exploration{Scenario: "explore: {node: m1, actors: {one: [{search: one}]}}"})
 	simtest.Run(r, simtest.Options{Scenario: small, Seed: 7}, func(*simtest.Cluster) { r.Errorf("wrong") })
 	out := r.end()
-	require.Contains(t, out, "replay: WLMSIM_SEED=7")
+	require.Contains(t, out, "seed: WLMSIM_SEED=7")
 	require.NotContains(t, out, "replay: go test")
 }
 
@@ -112,7 +112,7 @@ func TestLoopOverSeedsReplaysOnlyThoseThatFail(t *testing.T) {
 
 			out := r.end()
 			var replayed []string
-			for _, match := range regexp.MustCompile(`; replay: WLMSIM_SEED=(\d+)`).FindAllStringSubmatch(out, -1) {
+			for _, match := range regexp.MustCompile(`same random seed: WLMSIM_SEED=(\d+)`).FindAllStringSubmatch(out, -1) {
 				replayed = append(replayed, match[1])
 			}
 			require.Equal(t, row.failing, replayed, out)

@@ -25,7 +25,7 @@ var verdicts = []verdict{
 	{"TestBuggyRun", "FAIL", "permits_bounded failed", false},
 	{"TestCorrectExplore", "PASS", "", false},
 	{"TestCorrectExploreOfACluster", "PASS", "", false},
-	{"TestBuggyExplore", "FAIL", "never first == 429 and second == 429 failed", false},
+	{"TestBuggyExplore", "FAIL", "failed: never first == 429 and second == 429", false},
 	{"TestCorrectNode", "PASS", "no failure found", true},
 	{"TestBuggyNode", "FAIL", "permits_bounded failed", true},
 	{"TestCorrectInterleave", "PASS", "no failure found", true},
