@@ -275,7 +275,7 @@ func TestADeadlockNamesWaitersAndHolders(t *testing.T) {
 		require.Regexp(t, waiter+" is blocked in Mutex.Lock at "+waits+"\n(    called by .*\n)*"+
 			"    the lock is held by goroutine "+holder+", which called Mutex.Lock at "+holds+"\n", o.failure)
 	}
-	require.Regexp(t, `step +body +g1 +g2\n`, o.failure)
+	require.Regexp(t, `step +body +g1 +g2\b`, o.failure)
 	require.Contains(t, o.failure, "preempted before Mutex.Lock at "+waits)
 	require.Regexp(t, `replay: WLMSIM_SCHEDULE='g1#3:g2' go test -overlay "\$\(wlmsim overlay\)" .*`+
 		`-count=1 -run '\^TestADeadlockNamesWaitersAndHolders\$' github.com/wlmsim/wlmsim/sim/interleave$`, o.failure)

@@ -158,10 +158,10 @@ func TestAPassSaysWhatItIsRelativeTo(t *testing.T) {
 		defer time.NewTimer(time.Second).Stop()
 		correct(t)
 	}).log
-	require.Contains(t, stopped, "early expiry of timers that no goroutine waits for")
-	require.Contains(t, explore(t, few, func(t testing.TB) { time.Sleep(time.Second); correct(t) }).log, "the order of simultaneous timers")
+	require.Contains(t, stopped, "still running, if no goroutine waits for it")
+	require.Contains(t, explore(t, few, func(t testing.TB) { time.Sleep(time.Second); correct(t) }).log, "timers that are due at the same instant")
 
-	require.Contains(t, explore(t, few, func(t testing.TB) { _ = time.Now(); correct(t) }).log, "time that passes without a timer")
+	require.Contains(t, explore(t, few, func(t testing.TB) { _ = time.Now(); correct(t) }).log, "time.Now advances only when a timer fires")
 	require.Contains(t, explore(t, few, func(t testing.TB) { cryptorand.Text(); correct(t) }).log, "crypto/rand")
 
 	var large sync.Map
@@ -172,7 +172,7 @@ func TestAPassSaysWhatItIsRelativeTo(t *testing.T) {
 		large.Range(func(_, _ any) bool { return true })
 		correct(t)
 	})
-	require.Contains(t, ranged.log, "the order of sync.Map.Range", ranged.failure)
+	require.Contains(t, ranged.log, "other iteration orders of sync.Map.Range", ranged.failure)
 
 	if interleave.ReportsAtomics() {
 		require.NotContains(t, plain, "functions such as atomic.AddInt32")

@@ -106,7 +106,7 @@ func TestAModuleThatOnlyImportsSimtest(t *testing.T) {
 	// fail file is in its testdata.
 	out, err = tested("TestKnownBug")
 	require.Error(t, err, out)
-	require.Contains(t, out, "failed: never default > 0\n\t\tforbidden outcome is possible")
+	require.Regexp(t, `failed: never default > 0\s+forbidden outcome is possible`, out)
 	require.Contains(t, out, "go test -count=1 -run '^TestKnownBug$' example.org/client")
 	require.Regexp(t, `preempted at applier/applier.go:\d+`, out)
 	require.FileExists(t, filepath.Join(dir, "testdata", "wlmsim", "TestKnownBug.yaml"))
