@@ -58,7 +58,7 @@ func TestExploreEndsSoonAfterAFailure(t *testing.T) {
 	require.Equal(t, check.Failed, r.Verdict)
 	require.Less(t, r.Exploration.Schedules, 12_000)
 	require.Contains(t, text, "failed: never default > 0")
-	require.Contains(t, text, "sometimes c == 500 inconclusive")
+	require.Contains(t, text, "was inconclusive: sometimes c == 500")
 	require.Contains(t, text, "step by step")
 	require.Contains(t, text, "the exploration ended about 10,000 schedules after its first failure")
 	require.FileExists(t, filepath.Join(o.Failures, "TestTimed.yaml"))

@@ -56,7 +56,7 @@ func TestManualReportsShowThePlugin(t *testing.T) {
 			`  atomic.Int64.Load at ` + line("checks"):             3,
 			`preempted before atomic.Int64.Add at ` + line("acts"): 1,
 			`serves search "search-\d", sent at client/`:           3,
-			`step +g\d+ +g\d+ +g\d+ +clock\n`:                      1,
+			`step +g\d+ +g\d+ +g\d+ +clock\b`:                      1,
 			`…| at (wlm|coordinator)/`:                             0,
 		}},
 		{"TestPanicInNode", 30, map[string]int{"a node panicked:[[:space:]]+.*" + nilCounter: 1}},
