@@ -46,7 +46,7 @@ load:
 	for _, c := range r.Checks {
 		messages += c.Message
 	}
-	require.Contains(t, messages, `principals "Lee, Ann" and "Lee, Bo"`)
+	require.Contains(t, messages, `has the username "Lee, Bo", but counted against the limit of "Lee, Ann"`)
 }
 
 func TestALongNameInABucketKeyIsTheKnownLeakAtTheFilesTime(t *testing.T) {
