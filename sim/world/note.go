@@ -24,7 +24,9 @@ func (inc *incarnation) searchWithNotes(ctx context.Context, s rest.Searcher, r 
 	if !inc.takesNotes() {
 		return s.Search(ctx, r)
 	}
-	inc.m.cluster.lags.SawHeader(inc.m.name, r.GroupHeader)
+	if inc.node.CaughtUp() { // Until then, the node responds with 503 and applies no limit.
+		inc.m.cluster.lags.SawHeader(inc.m.name, r.GroupHeader)
+	}
 	inc.noteOtherMatcher(ctx, &r)
 	response, err := s.Search(ctx, r)
 	inc.noteLostShards(response, err)
