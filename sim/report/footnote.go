@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
+	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/columns"
 )
 
@@ -17,8 +19,10 @@ const (
 		"The table says how many schedules ended with each outcome, and the fewest preemptions that led to it."
 	aboutRequired   footnote = `"required" means that the file expects this outcome in at least one schedule.`
 	aboutNamedSteps footnote = "A named step is a marked point in the node's code, such as wlm.acquired."
+	aboutNoTimeouts footnote = `"timeouts not explored" means that no response was delayed until a timeout fired.`
+	aboutStall      footnote = "To explore timeouts, some schedules stop all threads once while time passes, so that a response can come too late."
 	aboutNotApplied footnote = `"not applied" means that the node let the search skip its group's limit, ` +
-		"for example because workload management was off, or a per-user limit found no user."
+		"for example because workload management was off, a per-user limit found no user, or no node could own a shared limit."
 	aboutSchedules footnote = `A schedule lists threads in the order in which they ran: "a×2" is two steps of thread a.`
 	aboutMessages  footnote = `"m1>d1.gossip" or "m1>d1.raft" is a step that delivers a message from m1 to d1.`
 	aboutSteps     footnote = `"1/2" means 1 of 2 permits in use. "v1" is a version of the cluster state.`
@@ -28,6 +32,16 @@ const (
 	aboutAttempts  footnote = "These lines also count the 429s that a client retried or never saw. " +
 		"The table counts each search once, by its final result."
 )
+
+// explainNamedSteps says where in the node's code each named step is that one of the texts mentions.
+func (p *printer) explainNamedSteps(texts []string) {
+	words := strings.Fields(strings.Join(texts, " "))
+	for _, step := range probe.Steps() {
+		if slices.Contains(words, string(step)) {
+			p.explain(footnote(fmt.Sprintf("%s is this point in the node's code: %s.", step, step.About())))
+		}
+	}
+}
 
 // explain writes a footnote, unless the report already has it.
 func (p *printer) explain(f footnote) {

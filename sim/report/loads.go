@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/sim/columns"
 	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
@@ -65,7 +66,7 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 
 	for _, g := range runs[0].IdleGroups {
 		if !slices.ContainsFunc(runs, func(r *result.Result) bool { return !slices.Contains(r.IdleGroups, g) }) {
-			addMet(absent, g.Description+", "+noSearches)
+			addMet("(none)", g.Description+", "+noSearches)
 		}
 	}
 
@@ -88,6 +89,14 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 	}
 	if !brief && slices.ContainsFunc(runs, hasUnappliedLimit) {
 		p.explain(aboutNotApplied)
+	}
+}
+
+// searchesOfSteps says why the headline of a run has more searches than its table of loads, if it has.
+func (p *printer) searchesOfSteps(r *result.Result) {
+	if n := r.Searches.Sent - outcome.Metrics.Sent.Of(countsOfLoads(r)); n > 0 {
+		note := "(The first line also counts " + safetext.Count(n, "search") + " that the file's steps sent. The tables have only the loads.)"
+		fmt.Fprintf(p, "  %s\n", columns.Indent(note, "  ", cmp.Or(p.Width, lineWidth)))
 	}
 }
 

@@ -68,6 +68,11 @@ func (p *printer) stepRows(r *result.Result, hint string) (omitted []result.Step
 	for _, line := range lines {
 		fmt.Fprintln(p, line)
 	}
+	var actions []string
+	for _, row := range rows[from:to] {
+		actions = append(actions, row.Action)
+	}
+	p.explainNamedSteps(actions)
 
 	for i, c := range cells {
 		if i < from || i >= to || c.omitsResults {

@@ -50,8 +50,7 @@ func (p *printer) describedBelow(rows [][]string, column int) {
 }
 
 // describedAbove writes a table whose descriptions get the room that the other columns leave. A longer
-// one runs over those, and the rest of its row follows on the next line. If the line has no room for it
-// either, it comes before the whole row.
+// one runs over those, on as many lines as it needs, and the rest of its row follows on the next line.
 func (p *printer) describedAbove(rows [][]string, column int) {
 	room, start := p.spare(withoutColumn(rows, column))-columns.Gap, startOf(rows, column)
 	if columns.Width(rows[0][column]) > room { // Without its heading, the column is left out.
@@ -61,16 +60,13 @@ func (p *printer) describedAbove(rows [][]string, column int) {
 	var narrow [][]string
 	for i, row := range rows {
 		row = slices.Clone(row)
-		switch text := row[column]; {
-		case i == 0 || text == "" || columns.Width(text) <= room:
-		case start+columns.Width(text) <= cmp.Or(p.Width, describedWidth):
+		if text := row[column]; i > 0 && text != "" && columns.Width(text) > room {
+			text = columns.Indent(text, strings.Repeat(" ", start), cmp.Or(p.Width, describedWidth))
 			above[i] = columns.Pad(columns.Lines([][]string{row[:column]}, 0)[0], start) + text
 			for j := range column { // The blanks keep the column as wide as it was.
 				row[j] = strings.Repeat(" ", columns.Width(row[j]))
 			}
 			row[column] = ""
-		default:
-			above[i], row[column] = "  "+p.wrapped(text+":", 2), ""
 		}
 		narrow = append(narrow, row)
 	}

@@ -78,6 +78,11 @@ func (p *printer) timeline(r *result.Result) {
 	if slices.ContainsFunc(periods, func(period result.Period) bool { return strings.Contains(period.Brief, " ...") }) {
 		p.explain(aboutShortened)
 	}
+	var changes []string
+	for _, c := range r.Timeline.Changes {
+		changes = append(changes, c.Description)
+	}
+	p.explainNamedSteps(changes)
 }
 
 func (p *printer) timelineTable(r *result.Result, periods []result.Period) {

@@ -39,7 +39,7 @@ func sentenceFor(share float64, fact string) string {
 	case fact == "":
 		return ""
 	case share > 1-notable:
-		return "Meanwhile, " + fact + "."
+		return "At the time of these 429s, " + fact + "."
 	}
 	return "For " + quantity(share) + " of these 429s, " + fact + "."
 }

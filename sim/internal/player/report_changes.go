@@ -2,6 +2,7 @@ package player
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"net/http"
 	"slices"
@@ -122,9 +123,15 @@ func (p *Player) RecordEndlessFault(text string) {
 // recordChange adds an instant step that the backend has carried out, such as "lead", to the report's
 // timeline.
 func (p *Player) recordChange(a *scenario.Action) {
-	now := p.Now()
+	now, text := p.Now(), changeText(a)
+	if a.Lead != nil {
+		text = "leadership transfer to " + a.Lead.Node
+		if a.Lead.Node == scenario.Any {
+			text += " other manager"
+		}
+	}
 	if !p.script.explored {
-		p.changes.add(change{text: changeText(a), from: now, to: now})
+		p.changes.add(change{text: text, from: now, to: now})
 	}
 }
 
@@ -165,6 +172,11 @@ func changeText(a *scenario.Action) string {
 		}
 		if g.ResiliencyMode != "" {
 			text += " resiliency_mode=" + string(g.ResiliencyMode)
+		}
+		if text == actionText(a) { // Otherwise the update would seem to change nothing.
+			for _, resource := range slices.Sorted(maps.Keys(g.ResourceLimits)) {
+				text += fmt.Sprintf(" %s=%v", resource, g.ResourceLimits[resource])
+			}
 		}
 	}
 	return text

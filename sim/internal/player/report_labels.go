@@ -31,7 +31,6 @@ type labeler struct {
 // mention is one part of a label, such as `end of "crash of d1"`.
 type mention struct {
 	prefix, text, suffix string
-	briefSuffix          string
 	earlier              bool // The change began in an earlier period.
 }
 
@@ -44,7 +43,7 @@ func (l *labeler) next(from, until time.Duration, merged bool) (label, brief str
 	recent, ongoing := l.mentions(from, until)
 	recent, ongoing = firstMentions(recent), firstMentions(ongoing)
 	if ongoing != nil {
-		ongoing[0].prefix = "ongoing: "
+		ongoing[0].prefix = "ongoing: " + ongoing[0].prefix
 	}
 
 	loadsEnd := load.End(l.file)
@@ -63,7 +62,7 @@ func (l *labeler) next(from, until time.Duration, merged bool) (label, brief str
 	for _, m := range mentions {
 		texts = append(texts, m.prefix+m.text+m.suffix)
 		if m.earlier && slices.Contains(before, m.text) {
-			m.text, m.suffix = abbreviation(m.text, l.named), m.briefSuffix
+			m.text = abbreviation(m.text, l.named)
 		}
 		briefTexts = append(briefTexts, m.prefix+m.text+m.suffix)
 	}
@@ -114,12 +113,11 @@ func (l *labeler) mentions(from, until time.Duration) (recent, ongoing []mention
 	}
 
 	for _, s := range bundles(returned) {
-		suffix := " returned" + s.note
-		recent = append(recent, mention{text: s.text, suffix: suffix, briefSuffix: suffix, earlier: true})
+		recent = append(recent, mention{text: s.text, suffix: " returned" + s.note, earlier: true})
 	}
 	if begun == nil {
 		for _, s := range bundles(ended) {
-			recent = append(recent, mention{prefix: `end of "`, text: s.text, suffix: `"`, briefSuffix: `"`, earlier: true})
+			recent = append(recent, mention{prefix: `end of "`, text: s.text, suffix: `"`, earlier: true})
 		}
 	}
 	for _, s := range bundles(begun) {
@@ -183,16 +181,21 @@ func (s *bundle) differsOnlyInNode(other bundle) bool {
 // mention names changes that begin or are in force in the period that starts at from.
 func (s *bundle) mention(from time.Duration) mention {
 	m := mention{text: s.text, suffix: s.note, earlier: s.from < from && s.times == 1}
-	if s.times > 1 {
+	switch {
+	case s.isPending() && s.from < from && s.times > 1:
+		m.prefix, m.suffix = "wait for ", fmt.Sprintf(" (%d requests)", s.times)
+	case s.isPending() && s.from < from:
+		m.prefix, m.suffix = "wait for ", ""
+	case s.isPending() && s.times > 1:
+		m.suffix += fmt.Sprintf(" (%d slow requests)", s.times)
+	case s.isPending() && s.to == forever:
+		m.suffix = " sent, no response"
+	case s.isPending():
+		m.suffix = " sent, response after " + scenario.Duration((s.to - s.from).Round(100*time.Millisecond)).String() + s.note
+	case s.request && s.times > 1:
+		m.suffix += fmt.Sprintf(" (%d requests)", s.times)
+	case s.times > 1:
 		m.suffix += fmt.Sprintf(" (%d times)", s.times)
-	}
-	m.briefSuffix = m.suffix
-	if s.isPending() {
-		m.suffix += " pending"
-		m.briefSuffix = " pending"
-	}
-	if s.isPending() && s.to != forever && s.times == 1 { // The status comes last, because the wait precedes it.
-		m.suffix = " pending for " + scenario.Duration((s.to - s.from).Round(100*time.Millisecond)).String() + s.note
 	}
 	return m
 }

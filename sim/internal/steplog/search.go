@@ -172,7 +172,7 @@ func (a *admission) describePart() string {
 	case a.throttled:
 		return join("throttled "+where, join(a.holders...), a.miscounted)
 	case a.permit != "":
-		return fmt.Sprintf("%s of group %q %s", a.permit, a.group, where)
+		return fmt.Sprintf("held a %s of group %q %s", a.permit, a.group, where)
 	}
 	return ""
 }

@@ -32,7 +32,7 @@ func cells(rows []Row, threads []string) [][]string {
 	if threads == nil {
 		head = []string{"thread"}
 	}
-	table := [][]string{slices.Concat([]string{"step", ""}, head, []string{""})}
+	table := [][]string{slices.Concat([]string{"step", ""}, head, []string{"what happens"})}
 	last := 0
 	for _, r := range rows {
 		row := make([]string, len(head)+3)

@@ -35,6 +35,6 @@ func TestRangeThatContinuesAStepHasBothEnds(t *testing.T) {
 
 func TestNarrowTableNamesTheThreadInEachRow(t *testing.T) {
 	lines := steptable.Lines(rows, threads, 40)
-	require.Equal(t, []string{"step", "thread"}, strings.Fields(lines[0]))
+	require.Equal(t, []string{"step", "thread", "what", "happens"}, strings.Fields(lines[0]))
 	require.Equal(t, []string{"2–4", threads[1], "waits"}, strings.Fields(lines[len(lines)-1]))
 }
