@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/wlmsim/wlmsim/coordinator"
-	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/history"
 )
 
@@ -17,12 +16,12 @@ type incarnation struct {
 
 func incarnationOf(e *history.Event) incarnation { return incarnation{e.Node, e.Incarnation} }
 
-// String names the process in a message. It mentions restarts only if the node has had one.
+// String names the process in a message. It counts the starts only if a node of that name has run before.
 func (i incarnation) String() string {
 	if i.number <= 1 {
 		return "node " + i.node
 	}
-	return "node " + i.node + " after " + safetext.Count(i.number-1, "restart")
+	return fmt.Sprintf("node %s (start number %d)", i.node, i.number)
 }
 
 // searchLabel names a search in a message, as in `search "a" (group g, node m1)`.

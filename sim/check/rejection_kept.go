@@ -143,7 +143,7 @@ func (c *rejectionKept) checkOutcome(e *history.Event, r request) {
 	switch {
 	case e.Kind != history.RequestAnswered:
 		c.failIn(search.open, "a search ran although its bucket was full",
-			"%v was over the limit, but went on to step %s at %v", searchOf(e), e.Kind, e.At)
+			"%v was over the limit, but went on to %s at %v", searchOf(e), e.Kind, e.At)
 	case e.Status != 0 && e.Status != http.StatusTooManyRequests:
 		c.fail("a search did not get a 429 although its bucket was full",
 			"search %q on node %s got status %d at %v", e.Search, e.Node, e.Status, e.At)

@@ -23,7 +23,7 @@ func TestRejectionKept(t *testing.T) {
 	testAll(t, scenario.RejectionKept, []testCase{
 		{name: "refused", events: events(refusedRun("a")), want: check.Passed},
 		{name: "admitted", events: events(admittedRun("a")), want: idle},
-		{name: "run", events: swallowedRun("a"), want: check.Failed, message: ran + `search "a" (group g, node m1) was over the limit, but went on to step coordinator.fanned_out`},
+		{name: "run", events: swallowedRun("a"), want: check.Failed, message: ran + `search "a" (group g, node m1) was over the limit, but went on to coordinator.fanned_out`},
 		{name: "run on no data node", events: events(rejected("a"), at(probe.Merged, "a")), want: check.Failed, message: ran},
 		{name: "answered as if it had run", events: events(rejected("a"), answered("a", 200)), want: check.Failed, message: told},
 		{name: "answered as if it had failed", events: events(rejected("a"), answered("a", 500)), want: check.Failed, message: told},
@@ -70,7 +70,7 @@ func TestCountersAddUp(t *testing.T) {
 		{name: "rejected without an outcome", events: events(refusedRun("a")), facts: facts(countersOf(1, 0, 0, throttledOf("g", 1))), want: check.Failed, message: mismatch},
 		{name: "each incarnation has its own counters", events: events(refusedRun("a")),
 			facts: facts(countersOf(0, 1, 0, throttledOf("g", 1)), func() check.Incarnation { l := countersOf(0, 1, 0, throttledOf("g", 1)); l.Number = 2; return l }()),
-			want:  check.Failed, message: mismatch + "node m1 after 1 restart"},
+			want:  check.Failed, message: mismatch + "node m1 (start number 2)"},
 		{name: "facts are missing", want: check.NotChecked, message: "the nodes' counters were not read"},
 		{name: "cannot be read", facts: facts(unread), want: check.Inconclusive, message: "the counters of node m1 cannot be read: a write was under way"},
 	})

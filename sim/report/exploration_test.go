@@ -83,10 +83,19 @@ func TestKnownBugIsNamedInTheRowOfItsSchedule(t *testing.T) {
   429  │  4          0            required; at least one schedule has a known bug (permits_bounded)
 `)
 	require.Contains(t, explorationReport(t, "text", r, report.Options{Verbose: true, Width: 80}), `
-  429  │  4          0            required; at least one    b a
-                                  schedule has a known bug
-                                  (permits_bounded)
+  429  │  4          0            required; known bug  b a
 `)
+}
+
+func TestTableOfOutcomesDropsItsDividerToFit(t *testing.T) {
+	r := &result.Result{File: "a.yaml", Verdict: check.Passed, Exploration: &result.Exploration{Schedules: 9, Complete: true}}
+	outcome := result.Outcome{Schedules: 9}
+	for _, name := range strings.Fields("a b c d e f g h i j k") {
+		outcome.Observed = append(outcome.Observed, result.Value{Name: name, Value: 200})
+	}
+	r.Exploration.Outcomes = []result.Outcome{outcome}
+	require.Contains(t, explorationReport(t, "text", r, report.Options{}), "│")
+	require.NotContains(t, narrowText(t, r), "│")
 }
 
 func TestFailureShowsASearchThatMetNoLimit(t *testing.T) {

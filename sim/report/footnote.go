@@ -23,7 +23,7 @@ const (
 	aboutStall      footnote = "To explore timeouts, some schedules stop all threads once while time passes, so that a response can come too late."
 	aboutNotApplied footnote = `"not applied" means that the node let the search skip its group's limit, ` +
 		"for example because workload management was off, a per-user limit found no user, or no node could own a shared limit."
-	aboutSchedules footnote = `A schedule lists threads in the order in which they ran: "a×2" is two steps of thread a.`
+	aboutSchedules footnote = `A schedule lists the threads as they ran. "a×2" is two steps of thread a.`
 	aboutMessages  footnote = `"m1>d1.gossip" or "m1>d1.raft" is a step that delivers a message from m1 to d1.`
 	aboutSteps     footnote = `"1/2" means 1 of 2 permits in use. "v1" is a version of the cluster state.`
 	aboutLag       footnote = `"lag" lasts from publishing a cluster state until all listeners have run.`

@@ -28,6 +28,8 @@ type sizeBlock struct {
 	columns []column
 }
 
+const searchesOfTitle = "searches of "
+
 // shortened truncates a name to 32 characters, including a final "...", so that it fits in a table.
 func shortened(name string) string {
 	const most = 32
@@ -67,10 +69,14 @@ func sizeTables(s *result.Sizing, width int) (tables [][]string) {
 }
 
 // split divides a block that is too wide for a table of its own. Each part has at least one column.
+// Dividing does not help if the title is too wide, so such a title keeps only the kind and the name.
 func (b sizeBlock) split(fits func(...sizeBlock) bool) (parts []sizeBlock) {
+	if !fits(sizeBlock{b.title, b.columns[:1]}) {
+		b.title = strings.TrimPrefix(b.title, searchesOfTitle)
+	}
 	for rest := b.columns; len(rest) > 0; {
 		n := len(rest)
-		for n > 1 && !fits(sizeBlock{b.title, rest[:n]}) {
+		for n > 1 && !fits(sizeBlock{"", rest[:n]}) {
 			n--
 		}
 		parts, rest = append(parts, sizeBlock{b.title, rest[:n]}), rest[n:]
@@ -144,7 +150,7 @@ func resultBlocks(s *result.Sizing) (all []sizeBlock) {
 
 	if slices.ContainsFunc(s.Lines, func(l result.Line) bool { return len(l.Users) > 1 && l.Users[0].Refused > 0 }) {
 		median := func(l *result.Line) string { return result.Percent(l.Median) }
-		all = append(all, sizeBlock{"throttled searches per user", []column{
+		all = append(all, sizeBlock{"percentage throttled, by user", []column{
 			columnOf(s, "most throttled user", mostThrottledUser),
 			columnOf(s, "median user", median),
 		}})
@@ -159,9 +165,9 @@ func metricBlock(s *result.Sizing, name string) sizeBlock {
 	case l.Selected[name] != nil:
 		b.title = shortened(name)
 	case l.Loads[name] != nil:
-		b.title = "searches of " + titleOf("load", name)
+		b.title = searchesOfTitle + titleOf("load", name)
 	default:
-		b.title = "searches of " + titleOf("group", name)
+		b.title = searchesOfTitle + titleOf("group", name)
 	}
 	for _, c := range outcome.SizeColumns(s, name) {
 		b.columns = append(b.columns, append(column{c.Label}, c.Cells...))

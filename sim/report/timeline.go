@@ -159,7 +159,7 @@ func timelineCells(periods []result.Period, rows []timelineRow, shown searchColu
 		period := &periods[row.period]
 		lead := []string{periodLabel(periods, row.period), clean(cmp.Or(period.Brief, period.Description)), row.load}
 		if counts := outcome.Of(period.Searches); len(counts.NonZero(causes)) > 0 {
-			lead[1] += " (" + counts.List(counts.NonZero(causes)) + ")"
+			lead[1] += " (causes: " + counts.List(counts.NonZero(causes)) + ")"
 		}
 		switch {
 		case i > 0 && rows[i-1].period == row.period:

@@ -16,7 +16,7 @@ var meanings = []struct {
 	{regexp.MustCompile(`^outcomes\.(\w+)\.uncounted$`), "429s on $1 that are missing from their group's total_throttled"},
 	{regexp.MustCompile(`^outcomes\.(\w+)\.(completed|failed|cancelled|throttled)$`), "$2 searches on $1"},
 	{regexp.MustCompile(`^permits\.(\w+)\.(\w+)\.held$`), `permits of group "$2" in use on $1`},
-	{regexp.MustCompile(`^permits\.(\w+)\.(\w+)\.shared$`), `shared permits of group "$2" that their owner $1 counts as in use`},
+	{regexp.MustCompile(`^permits\.(\w+)\.(\w+)\.shared$`), `shared permits of group "$2" that $1 has granted and still counts`},
 	{regexp.MustCompile(`^state\.(\w+)\.leader$`), "the leader, according to $1"},
 	{regexp.MustCompile(`\bload\.(\w+)\.latency\.(\w+)`), "$2 latency of $1"},
 	{regexp.MustCompile(`\bload\.(\w+)\.throttled_share`), "throttled share of $1"},

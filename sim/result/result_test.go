@@ -12,8 +12,8 @@ import (
 func TestOrdersSaysWhatWasExecuted(t *testing.T) {
 	none, one, two := 0, 1, 2
 	const (
-		noStall = "; timeouts not explored (see explore.stall)"
-		bounded = "; higher bounds not explored" + noStall
+		noStall = "; timeouts not explored (set explore.stall in the scenario to explore them)"
+		bounded = "; schedules with more preemptions not explored" + noStall
 		stopped = "; bound not covered" + noStall
 	)
 	type e = result.Exploration

@@ -28,6 +28,10 @@ type change struct {
 	// The flag request is set if a client sent the change. Such a change is instant, unless it was
 	// pending: it then lasts until its response.
 	request bool
+
+	inProcess bool // This is [Fault.InProcess].
+	nodeDown  bool // The node has crashed or left.
+	crash     bool // The node has crashed.
 }
 
 // pendingAfter is how long a request must take for the timeline to show it as pending. An update of

@@ -40,10 +40,10 @@ type mention struct {
 //
 // The brief label does not repeat a long text that an earlier label has. It is "" if it is no shorter.
 func (l *labeler) next(from, until time.Duration, merged bool) (label, brief string) {
-	recent, ongoing := l.mentions(from, until)
+	recent, ongoing := l.mentions(from, until, merged)
 	recent, ongoing = firstMentions(recent), firstMentions(ongoing)
 	if ongoing != nil {
-		ongoing[0].prefix = "ongoing: " + ongoing[0].prefix
+		ongoing[0].prefix = "ongoing: "
 	}
 
 	loadsEnd := load.End(l.file)
@@ -70,7 +70,7 @@ func (l *labeler) next(from, until time.Duration, merged bool) (label, brief str
 	join := func(texts []string) string {
 		text := cmp.Or(strings.Join(texts, "; "), "start")
 		if merged {
-			return "in parts of this period: " + text
+			return "during this period: " + text
 		}
 		return text
 	}
@@ -90,21 +90,25 @@ func firstMentions(all []mention) []mention {
 
 // mentions returns the changes that the label of a period can name, the most important first. ongoing has the
 // faults and pending requests that began in an earlier period, and have not ended.
-func (l *labeler) mentions(from, until time.Duration) (recent, ongoing []mention) {
-	var begun, continuing, ended, returned []change
+func (l *labeler) mentions(from, until time.Duration, merged bool) (recent, ongoing []mention) {
+	var begun, continuing, ended, endedWithin, returned []change
 	var ofLoads []mention
 	for _, c := range l.changes {
 		begins := c.from >= from && c.from < until
 		justEnded := c.to > c.from && simultaneous(c.to, from)
 		continues := c.from < from && c.to > from && !justEnded
+		endsWithin := merged && continues && c.to < until && !simultaneous(c.to, until)
 		switch {
 		case c.kind == ofLoad && begins:
 			ofLoads = append(ofLoads, mention{text: c.text})
 		case c.kind != ofCluster:
-		case justEnded && c.request:
+		case (justEnded || endsWithin) && c.request:
 			returned = append(returned, c)
 		case begins:
 			begun = append(begun, c)
+		case continues && l.endedWithItsNode(c, from):
+		case endsWithin:
+			endedWithin = append(endedWithin, c)
 		case continues:
 			continuing = append(continuing, c)
 		case justEnded:
@@ -115,18 +119,31 @@ func (l *labeler) mentions(from, until time.Duration) (recent, ongoing []mention
 	for _, s := range bundles(returned) {
 		recent = append(recent, mention{text: s.text, suffix: " returned" + s.note, earlier: true})
 	}
-	if begun == nil {
-		for _, s := range bundles(ended) {
-			recent = append(recent, mention{prefix: `end of "`, text: s.text, suffix: `"`, earlier: true})
-		}
-	}
 	for _, s := range bundles(begun) {
 		recent = append(recent, s.mention(from))
+	}
+	if begun != nil {
+		ended = nil
+	}
+	for _, s := range bundles(append(ended, endedWithin...)) {
+		recent = append(recent, mention{prefix: `end of "`, text: s.text, suffix: `"`, earlier: true})
 	}
 	for _, s := range bundles(continuing) {
 		ongoing = append(ongoing, s.mention(from))
 	}
 	return append(recent, ofLoads...), ongoing
+}
+
+// endedWithItsNode reports whether a fault is a hold or a pause whose process had ended by the given time. A crash
+// ends the process at once. A node that leaves may take longer, so it counts only when it is back.
+func (l *labeler) endedWithItsNode(fault change, at time.Duration) bool {
+	return fault.inProcess && slices.ContainsFunc(l.changes, func(c change) bool {
+		gone := c.to
+		if c.crash {
+			gone = c.from
+		}
+		return c.nodeDown && c.node == fault.node && c.from > fault.from && gone <= at
+	})
 }
 
 // bundle stands for changes that a label names together: the repetitions of one change, and those
@@ -183,9 +200,9 @@ func (s *bundle) mention(from time.Duration) mention {
 	m := mention{text: s.text, suffix: s.note, earlier: s.from < from && s.times == 1}
 	switch {
 	case s.isPending() && s.from < from && s.times > 1:
-		m.prefix, m.suffix = "wait for ", fmt.Sprintf(" (%d requests)", s.times)
+		m.suffix = fmt.Sprintf(" (%d requests) still unanswered", s.times)
 	case s.isPending() && s.from < from:
-		m.prefix, m.suffix = "wait for ", ""
+		m.suffix = " still unanswered"
 	case s.isPending() && s.times > 1:
 		m.suffix += fmt.Sprintf(" (%d slow requests)", s.times)
 	case s.isPending() && s.to == forever:
@@ -210,7 +227,8 @@ func abbreviation(text string, others []string) string {
 	for n := 1; n < len(words); n++ {
 		start := strings.Join(words[:n], " ")
 		sharesStart := func(other string) bool { return other != text && strings.HasPrefix(other, start) }
-		if slices.ContainsFunc(others, sharesStart) {
+		splitsBraces := strings.Count(start, "{") != strings.Count(start, "}")
+		if slices.ContainsFunc(others, sharesStart) || splitsBraces {
 			continue
 		}
 		return start + " ..."

@@ -148,5 +148,5 @@ func (f *faults) describe(repeated, unfinished bool) string {
 }
 
 func (f *faults) describeTargets() string {
-	return "applied to " + strings.ReplaceAll(safetext.List(f.targets, maxNames), "|", " | ")
+	return "affected " + strings.ReplaceAll(safetext.List(f.targets, maxNames), "|", " | ")
 }

@@ -79,7 +79,7 @@ func (w wording) miscounts(all []*miscount) (notes []result.Warning) {
 			continue
 		}
 		group := w.group(m.group)
-		message := fmt.Sprintf("%s %s in its registration lag, %s", m.node, m.describe("group "+group), w.span(*m.lag))
+		message := fmt.Sprintf("%s %s during its registration lag, %s", m.node, m.describe(fmt.Sprintf("group %q", group)), w.span(*m.lag))
 		notes = append(notes, result.Warning{Message: message, Subject: steplog.MiscountSubject(m.node, group)})
 	}
 	if otherNodes != nil {
@@ -96,7 +96,7 @@ func (w wording) failures(f failedCounts) []result.Warning {
 	var names, groups []string
 	for id := range f.groups {
 		names = append(names, w.group(id))
-		groups = append(groups, "group "+w.group(id))
+		groups = append(groups, fmt.Sprintf("group %q", w.group(id)))
 	}
 	nodes := listNames(slices.Collect(maps.Keys(f.nodes)))
 	note := result.Warning{
@@ -109,7 +109,7 @@ func (w wording) failures(f failedCounts) []result.Warning {
 	return []result.Warning{note}
 }
 
-// describe says what a node did with the 429s of some groups, as in "did not count one 429 of group new".
+// describe says what a node did with the 429s of some groups, as in `did not count one 429 of group "new"`.
 func (m *miscount) describe(groups string) string {
 	if m.lost == 0 {
 		return fmt.Sprintf("counted %s of %s on %s", count429s(m.onDefault), groups, cluster.DefaultGroupID)
