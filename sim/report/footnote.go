@@ -8,6 +8,8 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/columns"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/wlm"
 )
 
 // A footnote explains a word or a notation for readers who have not read the manual.
@@ -32,6 +34,18 @@ const (
 	aboutAttempts  footnote = "These lines also count the 429s that a client retried or never saw. " +
 		"The table counts each search once, by its final result."
 )
+
+// explainProfiles explains those of the results' profiles whose names do not say which code they model.
+func (p *printer) explainProfiles(results []*result.Result) {
+	for _, r := range results {
+		switch r.Profile {
+		case wlm.ProfileSubmitted:
+			p.explain(`Profile "submitted" is OpenSearch's throttling pull request before review.`)
+		case wlm.ProfileReviewed:
+			p.explain(`Profile "reviewed" is OpenSearch's throttling pull request after review.`)
+		}
+	}
+}
 
 // explainNamedSteps says where in the node's code each named step is that one of the texts mentions.
 func (p *printer) explainNamedSteps(texts []string) {

@@ -84,13 +84,23 @@ func (b sizeBlock) split(fits func(...sizeBlock) bool) (parts []sizeBlock) {
 	return parts
 }
 
-// layOutBlocks treats the lines of each block as one wide column, so that its title can span its columns.
+// layOutBlocks puts blocks side by side, each below its title. Without a divider, two titles would read as one phrase.
 func layOutBlocks(blocks []sizeBlock) []string {
-	var wide []column
+	rows := make([][]string, 1+len(blocks[0].columns[0]))
 	for _, b := range blocks {
-		wide = append(wide, append(column{b.title}, layOut(b.columns)...))
+		lines, width := append([]string{b.title}, layOut(b.columns)...), 0
+		for _, line := range lines {
+			width = max(width, columns.Width(line))
+		}
+		for i, line := range lines {
+			rows[i] = append(rows[i], columns.Pad(line, width))
+		}
 	}
-	return layOut(wide)
+	var text []string
+	for _, row := range rows {
+		text = append(text, strings.TrimRight(strings.Join(row, " │ "), " "))
+	}
+	return text
 }
 
 func layOut(table []column) []string {

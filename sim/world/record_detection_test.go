@@ -180,9 +180,9 @@ func TestSlowLinksFailOnlyUnderFastDetection(t *testing.T) {
 	// two followers could alternate, and keep the lease alive.
 	const slowManagers = "link: [m1, m2, m3], latency: 700ms"
 	for _, row := range []struct{ detection, fault, change, note string }{
-		{"fast", slowDataNode, "d1 removed from the cluster (fast detection)", "a running node was taken for dead"},
-		{"fast", slowManagers, "m1 deposed as leader (fast detection)", "a running leader was deposed"},
-		{"fast", "pause: m1", "m1 deposed as leader (fast detection)", "a running leader was deposed"},
+		{"fast", slowDataNode, "d1 removed from the cluster by fast failure detection", "a running node was taken for dead"},
+		{"fast", slowManagers, "m1 deposed as leader by fast failure detection", "a running leader was deposed"},
+		{"fast", "pause: m1", "m1 deposed as leader by fast failure detection", "a running leader was deposed"},
 		{"fast", "crash: m1", "", ""},
 		{"opensearch", slowDataNode, "", ""},
 		{"opensearch", slowManagers, "", ""},
@@ -223,7 +223,7 @@ func TestTimelineOmitsTheDropsThatAFaultExplains(t *testing.T) {
 	testenv.Slow(t)
 	for _, fault := range []string{"link: [d1, rest], loss: 1", "link: [d1, rest], latency: 4s", "pause: d1"} {
 		r := passesWithSeeds(t, fmt.Sprintf("steps: [{at: 1s, %s}, {at: 90s, expect: state.m1.members >= 5}]", fault))
-		require.Equal(t, []string{"d1 removed from the cluster (fast detection)"}, changesOf(r)[1:], fault)
+		require.Equal(t, []string{"d1 removed from the cluster by fast failure detection"}, changesOf(r)[1:], fault)
 	}
 }
 

@@ -75,7 +75,7 @@ explore:
   actors: {client: [{search: one, group: g}]}
 `, "", "client")
 	requireLines(t, describeSchedule(r), []string{`^client finds the shared bucket full .*\[holder\] shared limit 1$`, `^holder .*gets 200`}, "")
-	require.Regexp(t, `(?s)finds the shared bucket full.*gets 429\s+search "holder": .*gets 200`, report.Steps(r))
+	require.Regexp(t, `(?s)finds the shared bucket full.*gets 429\s+search "holder": .*gets\s+200`, report.Steps(r))
 }
 
 func TestCrashedNodeTakesNoStep(t *testing.T) {
