@@ -180,9 +180,9 @@ func TestSlowLinksFailOnlyUnderFastDetection(t *testing.T) {
 	// two followers could alternate, and keep the lease alive.
 	const slowManagers = "link: [m1, m2, m3], latency: 700ms"
 	for _, row := range []struct{ detection, fault, change, note string }{
-		{"fast", slowDataNode, "d1 removed from the cluster by fast failure detection", "a running node was taken for dead"},
-		{"fast", slowManagers, "m1 deposed as leader by fast failure detection", "a running leader was deposed"},
-		{"fast", "pause: m1", "m1 deposed as leader by fast failure detection", "a running leader was deposed"},
+		{"fast", slowDataNode, "d1 removed from the cluster (wlmsim's fast failure detection)", "a running node was taken for dead"},
+		{"fast", slowManagers, "m1 deposed as leader (wlmsim's fast failure detection)", "a running leader was deposed"},
+		{"fast", "pause: m1", "m1 deposed as leader (wlmsim's fast failure detection)", "a running leader was deposed"},
 		{"fast", "crash: m1", "", ""},
 		{"opensearch", slowDataNode, "", ""},
 		{"opensearch", slowManagers, "", ""},
@@ -215,7 +215,7 @@ func TestTimelineNamesAHealthyMemberThatAPeerDrops(t *testing.T) {
 	r := passesWithSeeds(t, `
 cluster: {managers: 1, data: 4, loss: 0.55}
 steps: [{at: 10m, expect: state.m1.leader == "m1"}]`)
-	require.Regexp(t, `d\d dropped by a peer \(fast detection\)`, changesOf(r))
+	require.Regexp(t, `d\d dropped by a peer \(wlmsim's fast failure detection\)`, changesOf(r))
 }
 
 // A node that is cut off drops every other node, and all of them drop it.
@@ -223,7 +223,7 @@ func TestTimelineOmitsTheDropsThatAFaultExplains(t *testing.T) {
 	testenv.Slow(t)
 	for _, fault := range []string{"link: [d1, rest], loss: 1", "link: [d1, rest], latency: 4s", "pause: d1"} {
 		r := passesWithSeeds(t, fmt.Sprintf("steps: [{at: 1s, %s}, {at: 90s, expect: state.m1.members >= 5}]", fault))
-		require.Equal(t, []string{"d1 removed from the cluster by fast failure detection"}, changesOf(r)[1:], fault)
+		require.Equal(t, []string{"d1 removed from the cluster (wlmsim's fast failure detection)"}, changesOf(r)[1:], fault)
 	}
 }
 

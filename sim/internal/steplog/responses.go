@@ -173,7 +173,7 @@ func (r *SearchResponse) shortcomings() string {
 		clauses = append(clauses, safetext.Count(r.Clusters.Skipped, "cluster")+" skipped")
 	}
 	if r.TimedOut {
-		clauses = append(clauses, "timed out")
+		clauses = append(clauses, "the response has timed_out: true")
 	}
 	return join(clauses...)
 }
