@@ -30,9 +30,9 @@ type sizeBlock struct {
 
 const searchesOfTitle = "searches of "
 
-// shortened truncates a name to 32 characters, including a final "...", so that it fits in a table.
+// shortened truncates a name to 30 characters, including a final "...", so that it fits in a table.
 func shortened(name string) string {
-	const most = 32
+	const most = 30
 	if runes := []rune(clean(name)); len(runes) > most {
 		return string(runes[:most-3]) + "..."
 	}

@@ -36,7 +36,8 @@ type mention struct {
 
 // next returns the label of the period from..until, such as `load "web" starts; ongoing: crash of d1`. The label
 // first names the faults and configuration changes that begin in the period or, if there are none, the faults
-// that have just ended. It then names the loads that start or end, the rates of ramps, and what is ongoing.
+// that have just ended. A merged period also names the faults that end within it. The label then names the loads
+// that start or end, the rates of ramps, and what is ongoing.
 //
 // The brief label does not repeat a long text that an earlier label has. It is "" if it is no shorter.
 func (l *labeler) next(from, until time.Duration, merged bool) (label, brief string) {
@@ -106,7 +107,7 @@ func (l *labeler) mentions(from, until time.Duration, merged bool) (recent, ongo
 			returned = append(returned, c)
 		case begins:
 			begun = append(begun, c)
-		case continues && l.endedWithItsNode(c, from):
+		case continues && l.endedWithItsNode(c, from): // Its step goes on, but has no more effect.
 		case endsWithin:
 			endedWithin = append(endedWithin, c)
 		case continues:
@@ -142,7 +143,7 @@ func (l *labeler) endedWithItsNode(fault change, at time.Duration) bool {
 		if c.crash {
 			gone = c.from
 		}
-		return c.nodeDown && c.node == fault.node && c.from > fault.from && gone <= at
+		return c.nodeDown && c.node == fault.node && c.from >= fault.from && gone <= at
 	})
 }
 

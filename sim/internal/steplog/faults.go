@@ -148,5 +148,5 @@ func (f *faults) describe(repeated, unfinished bool) string {
 }
 
 func (f *faults) describeTargets() string {
-	return "affected " + strings.ReplaceAll(safetext.List(f.targets, maxNames), "|", " | ")
+	return "targeted " + strings.ReplaceAll(safetext.List(f.targets, maxNames), "|", " | ")
 }
