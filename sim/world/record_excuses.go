@@ -72,10 +72,14 @@ func (sc *scenarioCluster) addHold(d *delay) {
 	}
 }
 
-// tellHoldEnds closes the excuse of a hold. Only the first call counts.
+// tellHoldEnds closes the excuse of a hold, and its entry in the timeline. Only the first call counts.
 func (d *delay) tellHoldEnds() {
-	if !d.endWasTold.Swap(true) {
-		d.tellHold(history.FaultEnd)
+	if d.endWasTold.Swap(true) {
+		return
+	}
+	d.tellHold(history.FaultEnd)
+	if d.fault != nil {
+		d.heldOn.m.w.player.NoteEffectEnded(d.fault)
 	}
 }
 

@@ -28,10 +28,7 @@ type change struct {
 	// The flag request is set if a client sent the change. Such a change is instant, unless it was
 	// pending: it then lasts until its response.
 	request bool
-
-	inProcess bool // This is [Fault.InProcess].
-	nodeDown  bool // The node has crashed or left.
-	crash     bool // The node has crashed.
+	fault   *Fault // This is set for a fault that can end.
 }
 
 // pendingAfter is how long a request must take for the timeline to show it as pending. An update of
@@ -115,6 +112,20 @@ func (c *changes) list() []change {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Clone(c.all)
+}
+
+// listByEffect is like [changes.list], but a fault ends when its effect did, even if its step went on.
+func (c *changes) listByEffect() []change {
+	all := c.list()
+	for i, one := range all {
+		if one.fault == nil {
+			continue
+		}
+		if at := one.fault.effectEndedAt.Load(); at != nil {
+			all[i].to = max(one.from, min(one.to, *at))
+		}
+	}
+	return all
 }
 
 // RecordEndlessFault adds a fault that lasts for the rest of the run to the report's timeline. Faults

@@ -107,7 +107,6 @@ func (l *labeler) mentions(from, until time.Duration, merged bool) (recent, ongo
 			returned = append(returned, c)
 		case begins:
 			begun = append(begun, c)
-		case continues && l.endedWithItsNode(c, from): // Its step goes on, but has no more effect.
 		case endsWithin:
 			endedWithin = append(endedWithin, c)
 		case continues:
@@ -133,18 +132,6 @@ func (l *labeler) mentions(from, until time.Duration, merged bool) (recent, ongo
 		ongoing = append(ongoing, s.mention(from))
 	}
 	return append(recent, ofLoads...), ongoing
-}
-
-// endedWithItsNode reports whether a fault is a hold or a pause whose process had ended by the given time. A crash
-// ends the process at once. A node that leaves may take longer, so it counts only when it is back.
-func (l *labeler) endedWithItsNode(fault change, at time.Duration) bool {
-	return fault.inProcess && slices.ContainsFunc(l.changes, func(c change) bool {
-		gone := c.to
-		if c.crash {
-			gone = c.from
-		}
-		return c.nodeDown && c.node == fault.node && c.from >= fault.from && gone <= at
-	})
 }
 
 // bundle stands for changes that a label names together: the repetitions of one change, and those
