@@ -42,7 +42,7 @@ function causeTable(explanations) {
  * @param {Explanation} e
  */
 function leadOf({after, intermittent}) {
-  if (intermittent) return after ? `On and off, first after ${after}` : 'On and off';
+  if (intermittent) return after ? `On and off, starting after ${after}` : 'On and off';
   return after ? `After ${after}` : '';
 }
 

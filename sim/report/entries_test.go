@@ -235,7 +235,7 @@ func TestKnownBugStandsInTheFailureWithTheSameRuns(t *testing.T) {
 				r.Checks[len(r.Checks)-1].KnownBugs = check.ListOf("an owner forgets")
 			}
 			text := textOfRuns(t, runs, report.Options{})
-			require.Equal(t, 1, strings.Count(text, "  known bug: an owner forgets (violates invariant permits_bounded)\n"), text)
+			require.Equal(t, 1, strings.Count(text, "  known bug: an owner forgets (an expected failure of invariant permits_bounded)\n"), text)
 			require.Equal(t, row.replays, strings.Count(text, "wlmsim run"), text)
 		})
 	}

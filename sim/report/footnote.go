@@ -19,10 +19,11 @@ const (
 	aboutOutcomes footnote = "A schedule is one order in which the threads take their steps. " +
 		"A preemption stops a thread that could continue, and runs another. " +
 		"The table says how many schedules ended with each outcome, and the fewest preemptions that led to it."
-	aboutRequired   footnote = `"required" means that the file expects this outcome in at least one schedule.`
+	aboutRequired   footnote = `"required" marks an outcome that satisfies a "sometimes" check of the file.`
 	aboutNamedSteps footnote = "A named step is a marked point in the node's code, such as wlm.acquired."
 	aboutNoTimeouts footnote = `"timeouts not explored" means that no response was delayed until a timeout fired.`
-	aboutStall      footnote = "To explore timeouts, some schedules stop all threads once while time passes, so that a response can come too late."
+	aboutStall      footnote = "To explore timeouts, a schedule can have one step named cluster.stall. " +
+		"In that step, all threads wait while time passes, so a response can come too late."
 	aboutNotApplied footnote = `"not applied" means that the node let the search skip its group's limit, ` +
 		"for example because workload management was off, a per-user limit found no user, or no node could own a shared limit."
 	aboutSchedules footnote = `A schedule lists the threads as they ran. "a×2" is two steps of thread a.`
@@ -31,8 +32,8 @@ const (
 	aboutLag       footnote = `"lag" lasts from publishing a cluster state until all listeners have run.`
 	aboutTimeline  footnote = "Each row counts the searches that were sent in its period."
 	aboutShortened footnote = `"..." shortens a description that an earlier row has in full.`
-	aboutAttempts  footnote = "These lines also count the 429s that a client retried or never saw. " +
-		"The table counts each search once, by its final result."
+	aboutAttempts  footnote = "The explanations above also count the 429s that a client retried or never saw. " +
+		"The tables count each search once, by its final result."
 )
 
 // explainProfiles explains those of the results' profiles whose names do not say which code they model.
@@ -40,9 +41,9 @@ func (p *printer) explainProfiles(results []*result.Result) {
 	for _, r := range results {
 		switch r.Profile {
 		case wlm.ProfileSubmitted:
-			p.explain(`Profile "submitted" is OpenSearch's throttling pull request before review.`)
+			p.explain(`Profile "submitted" imitates the pull request that adds throttling to OpenSearch, as it was before code review.`)
 		case wlm.ProfileReviewed:
-			p.explain(`Profile "reviewed" is OpenSearch's throttling pull request after review.`)
+			p.explain(`Profile "reviewed" imitates the pull request that adds throttling to OpenSearch, as it was after code review.`)
 		}
 	}
 }
@@ -52,7 +53,7 @@ func (p *printer) explainNamedSteps(texts []string) {
 	words := strings.Fields(strings.Join(texts, " "))
 	for _, step := range probe.Steps() {
 		if slices.Contains(words, string(step)) {
-			p.explain(footnote(fmt.Sprintf("%s is this point in the node's code: %s.", step, step.About())))
+			p.explain(footnote(fmt.Sprintf("%s names a point in the node's code: %s.", step, step.About())))
 		}
 	}
 }

@@ -55,7 +55,7 @@ func nameInvariants(names []string) string {
 }
 
 func (p *printer) knownBug(sentence, invariants string) {
-	line := fmt.Sprintf("%s (violates %s)", sentence, invariants)
+	line := fmt.Sprintf("%s (an expected failure of %s)", sentence, invariants)
 	fmt.Fprintf(p, "  %s\n", columns.Indent(clean(line), "    ", cmp.Or(p.Width, lineWidth)))
 }
 

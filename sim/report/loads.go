@@ -95,7 +95,7 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 // searchesOfSteps says why the headline of a run has more searches than its table of loads, if it has.
 func (p *printer) searchesOfSteps(r *result.Result) {
 	if n := r.Searches.Sent - outcome.Metrics.Sent.Of(countsOfLoads(r)); n > 0 {
-		note := "(The first line also counts " + safetext.Count(n, "search") + " that the file's steps sent. The tables have only the loads.)"
+		note := "(The run's total includes " + safetext.Count(n, "search") + " that the file's steps sent. The tables count only the loads' searches.)"
 		fmt.Fprintf(p, "  %s\n", columns.Indent(note, "  ", cmp.Or(p.Width, lineWidth)))
 	}
 }
@@ -238,7 +238,7 @@ func metTexts(load string, runs []*result.Result) (texts []string) {
 
 	for _, m := range sums {
 		if m.Peak > 0 && m.Peak < m.NodeLimit {
-			m.Description += fmt.Sprintf(", peak usage %d", m.Peak)
+			m.Description += fmt.Sprintf(", peak %d in use", m.Peak)
 		}
 		if m.Monitored && !m.NotApplied {
 			m.Description += ", would throttle " + safetext.Count(m.WouldThrottle, "attempt")

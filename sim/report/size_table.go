@@ -30,9 +30,12 @@ type sizeBlock struct {
 
 const searchesOfTitle = "searches of "
 
-// shortened truncates a name to 30 characters, including a final "...", so that it fits in a table.
+// maxValueTitle is the width that 80 columns leave for a leading title, beside the title of a group with the longest name.
+const maxValueTitle = 37
+
+// shortened truncates a name to 32 characters, including a final "...", so that it fits in a table.
 func shortened(name string) string {
-	const most = 30
+	const most = 32
 	if runes := []rune(clean(name)); len(runes) > most {
 		return string(runes[:most-3]) + "..."
 	}
@@ -131,6 +134,9 @@ func valueBlocks(s *result.Sizing) (all []sizeBlock) {
 			title = titleOf("group", group)
 		} else if load, ok := strings.CutPrefix(owner, "load."); ok && s.Lines[0].Loads[load] != nil {
 			title = titleOf("load", load)
+		}
+		if columns.Width(title) > maxValueTitle { // The setting's key, which stands below the title, still shows the kind.
+			title = strings.TrimPrefix(strings.TrimPrefix(title, "group "), "load ")
 		}
 		all = append(all, sizeBlock{title, []column{columnOf(s, key, func(l *result.Line) string {
 			if i == 0 && l.Free && !slices.Contains(l.Values, "none") {

@@ -167,7 +167,7 @@ func timelineCells(periods []result.Period, rows []timelineRow, shown searchColu
 		case row.searches.Sent > 0:
 			cells = append(cells, append(lead, shown.cells(row.searches)...))
 		case period.InFlight > 0:
-			cells = append(cells, []string{lead[0], fmt.Sprintf("%s (%s in flight)", lead[1], safetext.Count(period.InFlight, "search")), ""})
+			cells = append(cells, []string{lead[0], fmt.Sprintf("%s (no new searches, %s still in flight)", lead[1], safetext.Count(period.InFlight, "search")), ""})
 		default:
 			cells = append(cells, []string{lead[0], lead[1] + " (" + noSearches + ")", ""})
 		}

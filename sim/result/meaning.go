@@ -17,7 +17,7 @@ var meanings = []struct {
 	{regexp.MustCompile(`^outcomes\.(\w+)\.(completed|failed|cancelled|throttled)$`), "$2 searches on $1"},
 	{regexp.MustCompile(`^permits\.(\w+)\.(\w+)\.held$`), `permits of group "$2" in use on $1`},
 	{regexp.MustCompile(`^permits\.(\w+)\.(\w+)\.shared$`), `shared permits of group "$2" that $1 has granted and still counts`},
-	{regexp.MustCompile(`^permits\.(\w+)\.(\w+)\.buckets$`), `permit counters of group "$2" that are above 0 on $1`},
+	{regexp.MustCompile(`^permits\.(\w+)\.(\w+)\.buckets$`), `buckets of group "$2" with permits in use on $1 (a bucket counts one user, one role or the whole group)`},
 	{regexp.MustCompile(`^state\.(\w+)\.leader$`), "the leader, according to $1"},
 	{regexp.MustCompile(`\bload\.(\w+)\.latency\.(\w+)`), "$2 latency of $1"},
 	{regexp.MustCompile(`\bload\.(\w+)\.throttled_share`), "throttled share of $1"},

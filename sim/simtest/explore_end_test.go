@@ -150,7 +150,7 @@ func TestExploreAtTheDeadlineKeepsAnExpectedFailureThatFailsTheTest(t *testing.T
 }
 
 func TestOnlyAFirstLimitIsCalledLate(t *testing.T) {
-	const late = "a node enforces no limit until its cluster state listener has seen the first one"
+	const late = "a node enforces no limit until its cluster state listener has seen that some group has one"
 	rows := []struct {
 		name, admin string
 		isLate      bool

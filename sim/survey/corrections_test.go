@@ -281,7 +281,7 @@ func TestOnlyASecondSourceIsACheck(t *testing.T) {
 	r := readLog(t, lines(50, func(i int) string { return slow("n1", 100*i, 20, 0) }))
 	for want, d := range map[string]*survey.Draft{
 		"^nothing":                  r.Replay(nil, "trace.csv"),
-		"^nothing,":                 steady().watch(t).Draft(1),
+		"^nothing;":                 steady().watch(t).Draft(1),
 		"^rate: 10.2/s in the log,": r.Replay(steady().watch(t), "trace.csv"),
 	} {
 		require.NoError(t, d.Verify())

@@ -303,7 +303,7 @@ func (v *waitView) stateOf(name string) string {
 	case inc.paused.IsClosed():
 		return holders.Paused
 	case m.gate.IsClosed():
-		return "gossip starved"
+		return "gossip delayed"
 	}
 	return ""
 }

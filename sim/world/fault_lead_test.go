@@ -36,7 +36,7 @@ func TestAFailedLeadSaysWhy(t *testing.T) {
 		{
 			"repetitions",
 			three + "- {at: 2s, pause: m3, for: 2s}\n- {at: 3s, lead: m3, every: 200ms, times: 3}",
-			`^1× (done|failed: timed out) \| 2× failed: another transfer was under way; first sent at 3.2s$`, "",
+			`^1× (done|failed: timed out) \| 2× failed: another transfer was under way; the first of these was sent at 3.2s$`, "",
 		},
 		{
 			"a target that is still behind",
@@ -46,7 +46,7 @@ func TestAFailedLeadSaysWhy(t *testing.T) {
 		{
 			"one repetition fails",
 			three + "- {at: 2s, crash: m3, for: 2s}\n- {at: 3s, lead: m3, every: 10s, times: 3}",
-			`^1× failed: m3 is unreachable \| 2× done; first sent at 13s$`, "",
+			`^1× failed: m3 is unreachable \| 2× done; the first of these was sent at 13s$`, "",
 		},
 	}
 

@@ -79,7 +79,7 @@ func (d *delay) tellHoldEnds() {
 	}
 	d.tellHold(history.FaultEnd)
 	if d.fault != nil {
-		d.heldOn.m.w.player.NoteEffectEnded(d.fault)
+		d.heldOn.m.w.player.NoteEffectEnded(d.fault, d.heldOn.hasEnded())
 	}
 }
 

@@ -133,7 +133,7 @@ func (c *upProcess) checkNotes(t *testing.T) {
 
 func (c *upProcess) checkProfile(t *testing.T, profile string) {
 	require.Equal(t, profile, c.status(t).Profile)
-	require.Contains(t, c.ctl(t, "status"), ": profile "+profile+"\n")
+	require.Contains(t, c.ctl(t, "status"), " profile "+profile+"\n")
 	c.awaitLog(t, " profile "+profile+"\n")
 }
 

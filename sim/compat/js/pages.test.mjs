@@ -206,7 +206,7 @@ test('a cause that recurs says so', async (t) => {
   const page = await open(t, 'hang');
   const cause = `{from: 0, to: 30, first: 1, last: 20, throttled: 7, after: 'd1 paused', intermittent: true, description: 'full'}`;
   const text = await page.evaluate(`fullBuckets({loads: {}, timeline: {explanations: [${cause}]}})[1].textContent`);
-  assert.match(String(text), /1 to 20 s7On and off, first after d1 paused: full$/);
+  assert.match(String(text), /1 to 20 s7On and off, starting after d1 paused: full$/);
 });
 
 for (const kind of ['commas', 'live']) {

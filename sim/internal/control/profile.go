@@ -62,7 +62,7 @@ func ProfileText(s *Status) string {
 	for _, name := range slices.Sorted(maps.Keys(s.Switches)) {
 		changed = append(changed, name+"="+s.Switches[name])
 	}
-	text := "the nodes imitate this version of OpenSearch's throttling: profile " + s.Profile
+	text := "the nodes imitate OpenSearch's throttling as in profile " + s.Profile
 	if changed == nil {
 		return text
 	}

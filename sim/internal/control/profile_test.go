@@ -9,7 +9,7 @@ import (
 )
 
 func TestStatusNamesTheProfileAndChangedSwitches(t *testing.T) {
-	const prefix = "the nodes imitate this version of OpenSearch's throttling: profile "
+	const prefix = "the nodes imitate OpenSearch's throttling as in profile "
 	textFor := func(switches wlm.Switches) string {
 		c := New(nil, false)
 		defer c.Close()

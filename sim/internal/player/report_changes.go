@@ -29,6 +29,8 @@ type change struct {
 	// pending: it then lasts until its response.
 	request bool
 	fault   *Fault // This is set for a fault that can end.
+
+	endedWithNode bool // This is set for a hold that ended because its node had crashed or left.
 }
 
 // pendingAfter is how long a request must take for the timeline to show it as pending. An update of
@@ -121,8 +123,8 @@ func (c *changes) listByEffect() []change {
 		if one.fault == nil {
 			continue
 		}
-		if at := one.fault.effectEndedAt.Load(); at != nil {
-			all[i].to = max(one.from, min(one.to, *at))
+		if end := one.fault.effectEnd.Load(); end != nil {
+			all[i].to, all[i].endedWithNode = max(one.from, min(one.to, end.at)), end.withNode
 		}
 	}
 	return all

@@ -71,7 +71,7 @@ func (l *labeler) next(from, until time.Duration, merged bool) (label, brief str
 	join := func(texts []string) string {
 		text := cmp.Or(strings.Join(texts, "; "), "start")
 		if merged {
-			return "during this period: " + text
+			return "several periods merged: " + text
 		}
 		return text
 	}
@@ -117,7 +117,7 @@ func (l *labeler) mentions(from, until time.Duration, merged bool) (recent, ongo
 	}
 
 	for _, s := range bundles(returned) {
-		recent = append(recent, mention{text: s.text, suffix: " returned" + s.note, earlier: true})
+		recent = append(recent, mention{text: s.text, suffix: " finished" + s.note, earlier: true})
 	}
 	for _, s := range bundles(begun) {
 		recent = append(recent, s.mention(from))

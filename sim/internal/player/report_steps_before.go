@@ -12,9 +12,15 @@ import (
 // "" if the start of the run or a load opened it. The time is in seconds.
 //
 // It reads the changes instead of the timeline's periods, because a merged period may have steps that came
-// after that time. It passes over the verdicts of failure detection, which only follow from a step.
+// after that time. It passes over the verdicts of failure detection, which only follow from a step, and
+// likewise over the end of a hold whose node went down.
 func stepsBefore(all []change, seconds float64) string {
 	all = slices.DeleteFunc(slices.Clone(all), func(c change) bool { return c.verdict })
+	for i := range all {
+		if all[i].endedWithNode {
+			all[i].to = forever
+		}
+	}
 	var opened time.Duration
 	for _, c := range all {
 		for _, at := range []time.Duration{c.from, c.to} {
@@ -46,7 +52,7 @@ func stepsBefore(all []change, seconds float64) string {
 	}
 	for _, s := range bundles(ended) {
 		if s.request {
-			names = append(names, s.text+" returned"+s.note)
+			names = append(names, s.text+" finished"+s.note)
 		} else {
 			names = append(names, `the end of "`+s.text+`"`)
 		}

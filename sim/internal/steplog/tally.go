@@ -95,7 +95,7 @@ func (ts *tallies) describe(repeated bool) (texts []string) {
 		case t.count == 1:
 			head += "; sent at " + filetime.Format(t.first)
 		default:
-			head += "; first sent at " + filetime.Format(t.first)
+			head += "; the first of these was sent at " + filetime.Format(t.first)
 		}
 		texts = append(texts, join(head, t.noResponseReason, t.describePermit(), t.facts, t.describeDetail()))
 	}
