@@ -30,8 +30,8 @@ type sizeBlock struct {
 
 const searchesOfTitle = "searches of "
 
-// maxValueTitle is the width that 80 columns leave for a leading title, beside the title of a group with the longest name.
-const maxValueTitle = 37
+// maxLeadingTitleWidth is what 80 columns leave beside the title of a group with the longest name.
+const maxLeadingTitleWidth = 37
 
 // shortened truncates a name to 32 characters, including a final "...", so that it fits in a table.
 func shortened(name string) string {
@@ -135,7 +135,7 @@ func valueBlocks(s *result.Sizing) (all []sizeBlock) {
 		} else if load, ok := strings.CutPrefix(owner, "load."); ok && s.Lines[0].Loads[load] != nil {
 			title = titleOf("load", load)
 		}
-		if columns.Width(title) > maxValueTitle { // The setting's key, which stands below the title, still shows the kind.
+		if columns.Width(title) > maxLeadingTitleWidth { // The setting's key, which stands below the title, still shows the kind.
 			title = strings.TrimPrefix(strings.TrimPrefix(title, "group "), "load ")
 		}
 		all = append(all, sizeBlock{title, []column{columnOf(s, key, func(l *result.Line) string {

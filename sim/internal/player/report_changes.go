@@ -28,7 +28,7 @@ type change struct {
 	// The flag request is set if a client sent the change. Such a change is instant, unless it was
 	// pending: it then lasts until its response.
 	request bool
-	fault   *Fault // This is set for a fault that can end.
+	fault   *Fault // This is set for a fault whose effect can end before its step; see [Fault.InProcess].
 
 	endedWithNode bool // This is set for a hold that ended because its node had crashed or left.
 }
