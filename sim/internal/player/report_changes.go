@@ -33,6 +33,9 @@ type change struct {
 	endedWithNode bool // This is set for a hold that ended because its node had crashed or left.
 }
 
+// noResponseNote is the note of a request that ended without a response, as when its connection was reset.
+const noResponseNote = " (no response)"
+
 // pendingAfter is how long a request must take for the timeline to show it as pending. An update of
 // a healthy cluster takes a few round trips.
 const pendingAfter = 500 * time.Millisecond
@@ -166,7 +169,9 @@ func (p *Player) recordRequest(a *scenario.Action) (responded func(status int)) 
 		if end-sent < pendingAfter {
 			end = sent
 		}
-		if status != http.StatusOK {
+		if status == 0 {
+			note = noResponseNote
+		} else if status != http.StatusOK {
 			note = fmt.Sprintf(" (status %d)", status)
 		}
 		p.changes.update(index, end, note)

@@ -196,7 +196,11 @@ func (s *bundle) mention(from time.Duration) mention {
 	case s.isPending() && s.to == forever:
 		m.suffix = " sent, no response"
 	case s.isPending():
-		m.suffix = " sent, response after " + scenario.Duration((s.to - s.from).Round(100*time.Millisecond)).String() + s.note
+		ending := " sent, response after "
+		if s.note == noResponseNote {
+			ending = " sent, ended after "
+		}
+		m.suffix = ending + scenario.Duration((s.to - s.from).Round(100*time.Millisecond)).String() + s.note
 	case s.request && s.times > 1:
 		m.suffix += fmt.Sprintf(" (%d requests)", s.times)
 	case s.times > 1:
