@@ -52,6 +52,7 @@ func (c *Cluster) Draft(users int) *Draft {
 	if users > 0 {
 		d.assumeUsers(users)
 	}
+	d.noteThrottledShares(c.Watched.Seconds())
 	return d
 }
 

@@ -473,10 +473,15 @@ func (d *Draft) describePolls(rows []scenario.Traced) {
 		}
 	}
 
-	if d.distortions.find(scenario.LogPolled).Total > 0 {
+	for _, throttled := range d.cluster.throttled {
+		d.distortions.count(scenario.LogRetries, throttled)
+	}
+	switch throttled := d.distortions.find(scenario.LogRetries).Count; {
+	case throttled > 0:
+		d.show(&d.Measured, "the polls saw %d of these searches, but missed a further %d that a limit throttled", all, throttled)
+	case d.distortions.find(scenario.LogPolled).Total > 0:
 		d.show(&d.Measured, "the polls saw %s of these searches", result.Percent(float64(all)/float64(len(rows))))
 	}
-	d.distortions.count(scenario.LogRetries, d.cluster.throttled)
 
 	d.File.Imported.Seen = map[string]int{}
 	clear(d.trafficByGroup)

@@ -181,7 +181,7 @@ func median[T cmp.Ordered](values []T) T {
 }
 
 func (w *watcher) measureGroups() {
-	w.groupTasks = map[string]float64{}
+	w.groupTasks, w.throttled = map[string]float64{}, map[string]int{}
 	for _, g := range append(slices.Clone(w.Groups), Group{ID: cluster.DefaultGroupID}) {
 		var throttled int64
 		for _, n := range w.Nodes {
@@ -192,7 +192,7 @@ func (w *watcher) measureGroups() {
 			}
 		}
 		if throttled > 0 {
-			w.throttled += int(throttled)
+			w.throttled[g.Name] = int(throttled)
 			w.warnings = append(w.warnings, fmt.Sprintf(
 				"group %q throttled %s during sampling: counters and slow logs omit them, so actual demand is higher",
 				g.Name, safetext.Count(int(throttled), "search")))

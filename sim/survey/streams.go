@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/wlmsim/wlmsim/sim/internal/indexseries"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -27,7 +28,7 @@ const sameRate = 0.92
 // rate which the nodes report.
 func (c *Cluster) streams() []stream {
 	alone := nestedStreams(c.Indices, func(name string) string { return name })
-	bySeries := nestedStreams(c.Indices, seriesOf)
+	bySeries := nestedStreams(c.Indices, indexseries.Name)
 	base := totalRate(bySeries)
 	other := alone
 	if c.Searches < base {
@@ -91,11 +92,11 @@ func (d *Draft) expressionOf(s stream, tagger *scenario.Tagger) string {
 	}
 	slices.Sort(names)
 	var candidates []string
-	if stream := dataStreamOf(names[0]); stream != "" {
+	if stream := indexseries.DataStream(names[0]); stream != "" {
 		candidates = append(candidates, stream)
 	}
 	if len(names) > 1 {
-		series := seriesOf(names[0])
+		series := indexseries.Name(names[0])
 		candidates = append(candidates, series+"-*", series+"*")
 	}
 	candidates = slices.DeleteFunc(candidates, func(e string) bool { return !slices.Equal(f.Resolve(e), names) })
