@@ -1,15 +1,18 @@
 package report
 
 import (
+	"cmp"
 	"encoding/csv"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/internal/textfile"
+	"github.com/wlmsim/wlmsim/sim/columns"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -19,42 +22,76 @@ const tableWidth = 80
 
 // Sizing writes the report of wlmsim size: the recommended limit, a table of the limits that were
 // tried, caveats, and the HTTP requests with which an operator can try the limit. If r.Sizing.Brief is
-// set, that text replaces everything but the requests.
+// set, that text replaces everything but the requests, unless o.Verbose is true.
 func Sizing(w io.Writer, r *result.Result, o Options) error {
-	s := new(*r.Sizing)
 	p := &printer{Writer: w, Options: o}
-	s.Lines = slices.DeleteFunc(slices.Clone(s.Lines), func(l result.Line) bool { return l.Minor })
-	sentences := func(all []string) (lines []string) {
-		for _, sentence := range all {
-			lines = append(lines, p.wrapped(sentence, 0))
-		}
-		return lines
+	var paragraphs [][]string
+	if r.Sizing.Brief != nil && !o.Verbose {
+		paragraphs = p.briefSizing(r.Sizing)
+	} else {
+		paragraphs = p.fullSizing(r.Sizing)
 	}
 
-	summary := min(s.Summary, len(s.Answer))
-	width := tableWidth
-	if o.Width > 0 {
-		width = min(width, o.Width)
-	}
-	paragraphs := [][]string{sentences(s.Answer[:summary])}
-	paragraphs = append(paragraphs, sizeTables(s, width)...)
-	paragraphs = append(paragraphs, sentences(sizeLegend(s)), sentences(s.Answer[summary:]))
-	if s.Brief != nil {
-		paragraphs = [][]string{sentences(s.Brief)}
-	}
-
-	var requests, text []string
-	for _, request := range s.Requests {
-		requests = append(requests, "# "+clean(request.When), request.Method+" "+request.Path, clean(string(request.Body)))
-	}
-
-	for _, lines := range append(paragraphs, requests) {
+	var text []string
+	for _, lines := range paragraphs {
 		if lines != nil {
 			text = append(text, strings.Join(lines, "\n"))
 		}
 	}
 	_, err := fmt.Fprintln(w, safetext.NoCommands(strings.Join(text, "\n\n")))
 	return err
+}
+
+// fullSizing returns the paragraphs of an answer with its table. Each is a list of lines.
+func (p *printer) fullSizing(whole *result.Sizing) [][]string {
+	s := new(*whole)
+	s.Lines = slices.DeleteFunc(slices.Clone(s.Lines), func(l result.Line) bool { return l.Minor })
+	width := tableWidth
+	if p.Width > 0 {
+		width = min(width, p.Width)
+	}
+	var requests []string
+	for _, request := range s.Requests {
+		requests = append(requests, p.requestLines(request, request.When)...)
+	}
+
+	summary := min(s.Summary, len(s.Answer))
+	paragraphs := [][]string{p.wrappedEach(s.Answer[:summary])}
+	paragraphs = append(paragraphs, sizeTables(s, width)...)
+	return append(paragraphs, p.wrappedEach(sizeLegend(s)), p.wrappedEach(s.Answer[summary:]), requests)
+}
+
+// briefSizing returns the paragraphs of an answer without its table. Each is a list of lines.
+func (p *printer) briefSizing(s *result.Sizing) [][]string {
+	paragraphs := [][]string{nil}
+	for _, sentence := range s.Brief {
+		if last := len(paragraphs) - 1; sentence != "" {
+			paragraphs[last] = append(paragraphs[last], p.wrapped(sentence, 0))
+		} else {
+			paragraphs = append(paragraphs, nil)
+		}
+	}
+	var requests []string
+	for _, request := range s.Requests {
+		requests = append(requests, p.requestLines(request, cmp.Or(request.BriefWhen, request.When))...)
+	}
+	return slices.Insert(paragraphs, max(1, len(paragraphs)-1), requests)
+}
+
+func (p *printer) wrappedEach(sentences []string) (lines []string) {
+	for _, sentence := range sentences {
+		lines = append(lines, p.wrapped(sentence, 0))
+	}
+	return lines
+}
+
+// requestLines returns a request as it is typed in Dev Tools, below a comment.
+func (p *printer) requestLines(r result.Request, comment string) []string {
+	return []string{
+		"# " + columns.Indent(clean(comment), "# ", cmp.Or(p.Width, math.MaxInt)),
+		r.Method + " " + r.Path,
+		clean(string(r.Body)),
+	}
 }
 
 // SizingCSV writes the result of wlmsim size as CSV. For each configuration that was tried, there is

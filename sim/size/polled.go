@@ -119,6 +119,24 @@ func withoutMissed(f *scenario.File) *scenario.File {
 	return f
 }
 
+// describeDistortion is like [scenario.Distortion.Describe], but knows that polls lack the searches that got a 429,
+// whereas a log has them and their retries.
+func (q *Question) describeDistortion(d scenario.Distortion) (reason, remedy string) {
+	reason, remedy = d.Describe()
+	if d.Kind != scenario.LogRetries || !q.hasDistortion(scenario.LogPolled) {
+		return reason, remedy
+	}
+	share := result.Percent(q.throttledShare())
+	if q.imported().ThrottledShare == nil {
+		share = "up to " + share
+	}
+	reason = "polls cannot see throttled searches, and the cluster's current limit throttled " + share + " of the searches"
+	if q.throttlesTooManyForPolls() {
+		reason += ". Unless the clients retried those, the recommended limit can be far too low"
+	}
+	return reason, remedy
+}
+
 // whyTooFewSeen says that a goal's searches are too fast for polls, or returns "" if the polls narrow down
 // the limit for every goal. seen counts only the searches that a poll saw. The limit for those alone is
 // not printed: polls lengthen them too, so it is no lower bound.
@@ -165,7 +183,7 @@ func (s polledSearches) confirmed() bool { return 10*s.polls.Guessed <= s.all }
 // count. If together they exceed a tenth of the group's, it returns a lower bound, with which the check
 // in monitor mode overstates the throttled percentage instead of hiding it. Suppose that a group has
 // 500 of 1000 searches, and the polls saw 300 of them. With 50 guesses, its share is "50%". With 100, it
-// is "at least 40%".
+// is "at least 40%". The share of a group that throttles is a lower bound too, since it grows in monitor mode.
 func (q *Question) describePolledShare(group string) (text string, known bool) {
 	s := q.polledSearchesOf(func(name string) bool { return name == group })
 	stalled := q.distortion(scenario.LogPollGaps).Count
@@ -174,7 +192,7 @@ func (q *Question) describePolledShare(group string) (text string, known bool) {
 	switch {
 	case s.polls.Total == 0, certain <= 0, stalled == 0 && q.hasDistortion(scenario.LogPollGaps):
 		return "", false
-	case 10*(s.polls.Guessed+stalled+pages) <= s.all:
+	case 10*(s.polls.Guessed+stalled+pages) <= s.all && !q.throttlesTooManyForPolls():
 		return result.Percent(min(1, float64(s.all)/float64(s.polls.Total))), true
 	}
 	return "at least " + percentRoundedDown(min(1, float64(certain)/float64(s.polls.Total+stalled))), true
@@ -222,6 +240,9 @@ func (e *explanation) describePollCoverage() (clause string, sawFew bool) {
 	fraction := float64(s.seen) / float64(max(1, s.all))
 	polls := s.polls.Time.String() + " of polls"
 	amount := result.Percent(fraction) + " of these searches"
+	if e.q.throttledShare() > 0 {
+		amount = result.Percent(fraction) + " of the searches that ran"
+	}
 	doubt := "much too high"
 	if e.q.hasDistortion(scenario.LogPollGaps) {
 		polls = "the remaining polls"
@@ -238,6 +259,8 @@ func (e *explanation) describePollCoverage() (clause string, sawFew bool) {
 			polls, s.seen), fraction < 0.5
 	}
 	switch {
+	case fraction >= 0.5 && e.q.throttlesTooManyForPolls(): // A high percentage would only reassure the reader.
+		return "", false
 	case fraction >= 0.5:
 		return fmt.Sprintf(". In all, %s saw %s", polls, amount), false
 	case e.offer.risks != nil:

@@ -51,6 +51,6 @@ func TestMisleadingSampleIsReplacedByTheWholeTrace(t *testing.T) {
 		require.Greater(t, q.sample.offset, 10*time.Second)
 		r, err := q.Answer(t.Context(), 1, nil)
 		require.NoError(t, err)
-		require.Equal(t, want, strings.Join(r.Sizing.Answer[:2], " "))
+		require.Equal(t, want, r.Sizing.Answer[0]+" "+r.Sizing.Answer[2])
 	}
 }

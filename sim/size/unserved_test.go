@@ -99,7 +99,7 @@ func TestOutageLeavesTheLimitOfTheServedSearches(t *testing.T) {
 			without := answer(t, importFiles(t, statusHeader+test.served), goal("logs.throttled < 1%")).Sizing
 			with := answer(t, importFiles(t, statusHeader+test.served+test.outage), goal("logs.throttled < 1%")).Sizing
 			require.Equal(t, without.Recommended, with.Recommended)
-			require.Equal(t, test.warned, strings.Contains(with.Answer[1], "got a 502 or 503"), with.Answer[1])
+			require.Equal(t, test.warned, strings.Contains(with.Answer[2], "got a 502 or 503"), with.Answer[2])
 		})
 	}
 }
@@ -219,7 +219,7 @@ func TestUnservedSearchesAreComparedWithTheWorstCase(t *testing.T) {
 	higher := sizeWithPeak(10)
 	require.Equal(t, "lower_bound", higher.Kind)
 	require.Equal(t, []string{"1"}, higher.AtLeast)
-	require.NotContains(t, higher.Answer[1], "the limit is a lower bound", "the offer may also be too high")
+	require.NotContains(t, higher.Answer[2], "the limit is a lower bound", "the offer may also be too high")
 }
 
 // Counting cannot decide a goal on latency, so only the number of searches is left to go by.

@@ -52,7 +52,7 @@ func TestVictimsGoalLimitsTheOtherGroup(t *testing.T) {
 		o := size.Options{Goals: goals, Seed: 1, Runs: 1}
 		found := answer(t, path, o).Sizing
 		require.Equal(t, []string{"groups.jobs.node_limit"}, found.Set, goals)
-		require.Contains(t, found.Answer[1], "is the largest limit that", goals)
+		require.Contains(t, found.Answer[2], "is the largest limit that", goals)
 		o.Set = []string{limitsUpTo("jobs", 24)}
 		require.Equal(t, best(answer(t, path, o).Sizing), best(found), goals)
 	}
@@ -62,7 +62,7 @@ func TestUnharmedGroupGetsItsOwnSmallestLimit(t *testing.T) {
 	for _, goals := range [][]string{{"web.served > 99%"}, {"web.throttled < 1%", "web.p95 < 1s"}} {
 		s := answer(t, writeFile(t, victim), size.Options{Goals: goals, Set: []string{"load.batch.rate=1/s"}, Seed: 1, Runs: 2}).Sizing
 		require.Equal(t, []string{"groups.people.node_limit"}, s.Set, goals)
-		require.Contains(t, s.Answer[1], "is the smallest limit that", goals)
+		require.Contains(t, s.Answer[2], "is the smallest limit that", goals)
 	}
 }
 
@@ -98,7 +98,7 @@ load: {web: {group: people, rate: 28/s, for: 10s, size: 0}}
 	require.Regexp(t, `Warning: [4-6]\d% of the searches in load "web" return partial results`, strings.Join(s.Answer, " "))
 	s = answer(t, path, goal("web.partial < 1%")).Sizing
 	partial := func(l result.Line) float64 { return l.Loads["web"][0].Share(l.Loads["web"][0].Partial) }
-	require.Contains(t, s.Answer[1], "is the largest limit that returns partial results for under 1%")
+	require.Contains(t, s.Answer[2], "is the largest limit that returns partial results for under 1%")
 	require.Less(t, partial(s.Lines[s.Best-1]), 0.01)
 	require.GreaterOrEqual(t, partial(s.Lines[s.Best]), 0.01)
 }

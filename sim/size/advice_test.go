@@ -1,0 +1,260 @@
+package size_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/report"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/size"
+	"github.com/wlmsim/wlmsim/sim/survey"
+)
+
+const (
+	perUserShop = "groups: {shop: {by: username, node_limit: none}}\n"
+	namedUser   = "cluster: {coordinators: 3}\n" + perUserShop + `load:
+  people: {group: shop, users: 20, rate: 5/s, for: 20s, takes: 80ms}
+  etl: {group: shop, user: etl, rate: 60/s, for: 20s, takes: 100ms}`
+	noisyUser = "cluster: {coordinators: 3, workers: 200}\n" + perUserShop + `load:
+  web: {group: shop, users: 20, rate: 8/s, for: 15s, takes: 300ms}
+  etl: {group: shop, user: etl, rate: 25/s, for: 15s, takes: 1s}`
+	sameUsers = "cluster: {coordinators: 3}\n" + perUserShop + `load:
+  web: {group: shop, users: 20, burst: 5, every: 1s, for: 5s, takes: 300ms}
+  app: {group: shop, users: 20, burst: 5, every: 1s, for: 5s, takes: 300ms, via: c1}`
+	twoGroups = `cluster: {coordinators: 3, workers: 200}
+users: {ann: [analyst], cy: [ops]}
+groups: {shop: {by: username, node_limit: none}, bi: {by: role, node_limit: none}}
+load:
+  web: {group: shop, users: 20, rate: 8/s, for: 15s, takes: 300ms}
+  a: {group: bi, user: ann, rate: 12/s, for: 15s, takes: 300ms}
+  c: {group: bi, user: cy, rate: 12/s, for: 15s, takes: 300ms}`
+	protectedUsers = "cluster: {coordinators: 2, data: 2, workers: 4, indices: {logs: {shards: 2}}}\n" + perUserShop + `load:
+  web: {group: shop, users: 20, rate: 10/s, for: 15s, takes: 20ms}
+  etl: {group: shop, user: etl, rate: 20/s, for: 15s, takes: 400ms}`
+	retryingPanels = `cluster: {coordinators: 1}
+groups: {shop: {node_limit: none}}
+load: {dash: {group: shop, burst: 12, every: 1s, for: 5s, takes: 100ms, retry: {attempts: 4, wait: 200ms}}}`
+	roundRobinShop = `cluster: {coordinators: 3, workers: 200}
+groups: {shop: {node_limit: none}}
+load: {web: {group: shop, rate: 30/s, for: 15s, takes: 300ms}}`
+)
+
+func textOf(t *testing.T, r *result.Result, o report.Options) string {
+	var text strings.Builder
+	require.NoError(t, report.Sizing(&text, r, o))
+	return text.String()
+}
+
+func TestAnswerClaimsOnlyWhatWasSized(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	const shop, web = "shop.throttled < 2%", "web.throttled < 2%"
+	rows := []struct {
+		name, file string
+		goals      []string
+		limits     string
+		says       []string
+		omits      []string
+	}{
+		{
+			"a named user decides the limit", namedUser, []string{shop}, "4",
+			[]string{`The result is the same with a single busy user for load "people" and a single coordinating node for load "people".`},
+			[]string{"too high", "receives all searches", `omit "by"`},
+		},
+		{
+			"the worst node is the one that the file names", sameUsers, []string{shop}, "10",
+			[]string{"much too high", "a single busy user. ", "receives all searches", `omit "by"`}, nil,
+		},
+		{
+			"the limit still restrains a noisy user", noisyUser, []string{web}, "7",
+			[]string{`assumes a single busy user for load "web"`, "--set=groups.shop.by=group", "searches that your goal leaves out"},
+			[]string{`omit "by"`, "should grow"},
+		},
+		{
+			"a per-role group is not sized as a whole", twoGroups, []string{shop, "bi.throttled < 2%"}, "7 3",
+			[]string{`omit "by" from the requests for group "shop"`, "--set=groups.bi.by=group"},
+			[]string{`requests for group "bi"`},
+		},
+		{
+			"the worst case lacks the goal's user", noisyUser, []string{"user-2.throttled < 2%"}, "1",
+			nil, []string{"probably", "no value tried", "too high"},
+		},
+		{
+			"no limit is enough in the worst case", protectedUsers, []string{"web.p95 < 150ms", web}, "1",
+			[]string{"It may not meet your goals.", "However, no value tried is enough with"}, []string{"probably"},
+		},
+		{
+			"clients retry", retryingPanels, []string{shop}, "3",
+			[]string{"only if its last attempt gets a 429", "It also counts first attempts"}, []string{"should grow"},
+		},
+		{
+			"clients retry only a 503", strings.Replace(retryingPanels, "attempts: 4", "attempts: 4, statuses: [503]", 1), []string{shop}, "12",
+			[]string{"should grow by under 2%"}, []string{"last attempt"},
+		},
+	}
+	for _, row := range rows {
+		t.Run(row.name, func(t *testing.T) {
+			r := answer(t, writeFile(t, row.file), size.Options{Goals: row.goals, Seed: 1, Runs: 10})
+			require.Equal(t, row.limits, strings.Join(r.Sizing.Recommended, " "))
+			for _, verbose := range []bool{false, true} {
+				text := textOf(t, r, report.Options{Verbose: verbose})
+				for _, phrase := range row.says {
+					require.Contains(t, text, phrase)
+				}
+				for _, phrase := range row.omits {
+					require.NotContains(t, text, phrase)
+				}
+			}
+		})
+	}
+}
+
+func TestBriefAnswerBeginsWithTheLimitAndEndsWithMonitorMode(t *testing.T) {
+	r := answer(t, writeFile(t, roundRobinShop), size.Options{Goals: []string{"shop.throttled < 2%"}, Seed: 1, Runs: 10})
+	brief := textOf(t, r, report.Options{})
+	require.Regexp(t, `^Start with node_limit 6 .*\nIf your clients .* use node_limit 8\.\nNext, .*\n\n`+
+		`The smallest limit .* is node_limit 6\.\nTo simulate .*"via: coordinators"\.\nWith node c1 down, .* node_limit 8.*\n\n`+
+		`(# .*\nPUT .*\n\{.*\n){3}\n`+
+		`In _wlm/stats, .*total_completions rises.*\n.*should grow by under 2% .*\n.*--verbose\.\n$`, brief)
+
+	verbose := textOf(t, r, report.Options{Verbose: true})
+	for _, detail := range []string{"search.request.took.total", "That is its share in the scenario", "node_limit applies to each"} {
+		require.NotContains(t, brief, detail)
+		require.Contains(t, verbose, detail)
+		require.Contains(t, strings.Join(r.Sizing.Answer, " "), detail)
+	}
+
+	// A wrapped comment must stay a comment if the requests are pasted.
+	requests := strings.Split(textOf(t, r, report.Options{Width: 80}), "\n\n")[2]
+	for line := range strings.Lines(requests) {
+		require.Regexp(t, `^(# .{1,78}|PUT .*|\{.*)\n?$`, line)
+	}
+}
+
+// dashboardLog has bursts of nine searches. nodeOf returns the node of the search with a number, or "".
+func dashboardLog(nodeOf func(search int) string) string {
+	log := "time,user,index,duration,node\n"
+	for i := range 30 * 9 {
+		log += fmt.Sprintf("2026-03-04T10:00:%02d.%03dZ,user%d,logs,300ms,%s\n", i/9, 7+i%9, i/9%6, nodeOf(i))
+	}
+	return log
+}
+
+func noNode(int) string { return "" }
+
+func importWith(t *testing.T, log string, seen *survey.Cluster) string {
+	requests, err := survey.ReadLogs([]string{writeFile(t, log)}, survey.LogOptions{})
+	require.NoError(t, err)
+	return writeImport(t, requests, seen)
+}
+
+// clusterWithShares returns a cluster with one data node for each share of the searches.
+func clusterWithShares(shares ...float64) *survey.Cluster {
+	seen := &survey.Cluster{Indices: []survey.Index{{Name: "logs", Shards: 1}}}
+	for i, share := range shares {
+		seen.Nodes = append(seen.Nodes, survey.Node{Name: fmt.Sprint("n", i), Data: true, Workers: 13, Queue: 1000, Share: share})
+	}
+	return seen
+}
+
+func TestLogWithoutNodesNeedsAnAssumptionOnlyIfSeveralNodesCoordinate(t *testing.T) {
+	rows := []struct {
+		name    string
+		shares  []float64
+		assumes bool
+	}{
+		{"three coordinators", []float64{0.33, 0.33, 0.34}, true},
+		{"unknown shares", []float64{0, 0, 0}, true},
+		{"one coordinator", []float64{1, 0, 0}, false},
+		{"one node", []float64{0}, false},
+	}
+	for _, row := range rows {
+		t.Run(row.name, func(t *testing.T) {
+			path := importWith(t, dashboardLog(noNode), clusterWithShares(row.shares...))
+			s := answer(t, path, goal(fewThrottled)).Sizing
+			require.Equal(t, []string{"9"}, s.Recommended)
+			require.Equal(t, row.assumes, s.Kind == "range")
+			require.Equal(t, row.assumes, strings.Contains(strings.Join(s.Brief, " "), "The log does not say which node"))
+		})
+	}
+}
+
+// Random nodes have the most permits in total, so they are already the worst case for a latency.
+func TestUnknownNodesAreNoRiskForAGoalOnLatency(t *testing.T) {
+	path := importWith(t, dashboardLog(noNode), clusterWithShares(0.33, 0.33, 0.34))
+	s := answer(t, path, goal("user1.p95 < 350ms", "cluster.workers=1", "cluster.indices.logs.replicas=2")).Sizing
+	require.NotContains(t, strings.Join(s.Answer, " "), "probably")
+}
+
+func TestLogThatLacksSomeNodesGetsAWarning(t *testing.T) {
+	rows := []struct {
+		name         string
+		every, nodes int // The log names the node of every n-th search, and has this many nodes.
+		want         string
+	}{
+		{"a third has a node", 3, 3, "66% of the searches have no node, .* may be too low"},
+		{"only one node is named", 3, 1, "66% of the searches have no node, .* may be too high"},
+		{"all have a node", 1, 3, ""},
+	}
+	for _, row := range rows {
+		t.Run(row.name, func(t *testing.T) {
+			log := dashboardLog(func(i int) string {
+				if i%row.every > 0 {
+					return ""
+				}
+				return fmt.Sprint("n", i/9%row.nodes)
+			})
+			brief := strings.Join(answer(t, importWith(t, log, nil), goal(fewThrottled)).Sizing.Brief, " ")
+			require.Equal(t, row.want != "", strings.Contains(brief, "Warning"), brief)
+			require.Regexp(t, row.want, brief)
+		})
+	}
+}
+
+func TestRuleWithPseudonymsSaysSo(t *testing.T) {
+	rule := func(users, roles []string) (r survey.Rule) {
+		r.Group, r.Indices, r.Principal.Username, r.Principal.Role = "logs", []string{"logs"}, users, roles
+		return r
+	}
+	seen := clusterWithShares(1)
+	seen.Groups = []survey.Group{{ID: "logs", Name: "logs", ResiliencyMode: "enforced"}}
+	seen.Rules = []survey.Rule{rule([]string{"user1"}, nil), rule(nil, []string{"staff*"}), rule(nil, nil)}
+
+	for _, keepNames := range []bool{false, true} {
+		requests, err := survey.ReadLogs([]string{writeFile(t, dashboardLog(noNode))}, survey.LogOptions{KeepNames: keepNames})
+		require.NoError(t, err)
+		rules := answer(t, writeImport(t, requests, seen), goal(fewThrottled)).Sizing.Requests[3:]
+		require.Len(t, rules, 3)
+		for i, hasNames := range []bool{true, true, false} {
+			require.Equal(t, hasNames && !keepNames, strings.Contains(rules[i].BriefWhen, "pseudonyms"), "%s", rules[i].Body)
+		}
+	}
+}
+
+func TestNextStepLeadsToPollsOnlyIfTheyCanHelp(t *testing.T) {
+	const polls, monitorFirst, monitor = "^Next, get better data from", "^Next, put the group in monitor mode .* --poll$", "^Next, try the limit"
+	const imported = "imported.distortions=[{kind: nodes}, {kind: retries, count: %d}]"
+	rows := []struct {
+		name, want string
+		set        []string
+	}{
+		{"an inexact log", polls, nil},
+		{"one 429", polls, []string{fmt.Sprintf(imported, 1)}},
+		{"many 429s", monitorFirst, []string{fmt.Sprintf(imported, 27)}},
+		{"the cluster throttled many", monitorFirst, []string{"imported.throttled_share={logs: 0.2}"}},
+		{"the cluster throttled few", polls, []string{"imported.throttled_share={logs: 0.001}"}},
+		{"another group throttled", polls, []string{"imported.throttled_share={shop: 0.2}"}},
+		{"a per-role limit", monitor, []string{"groups.logs.by=role"}},
+	}
+	log := strings.NewReplacer("user,", "user,roles,", ",logs,", ",staff,logs,").Replace(dashboardLog(noNode))
+	path := importWith(t, log, nil)
+	for _, row := range rows {
+		t.Run(row.name, func(t *testing.T) {
+			require.Regexp(t, row.want, answer(t, path, goal(fewThrottled, row.set...)).Sizing.Answer[1])
+		})
+	}
+}

@@ -1,0 +1,122 @@
+package size
+
+import (
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// describeMonitoring returns sentences on what to look for in monitor mode.
+//
+// They begin with a check that the group gets searches. A rule can match nothing, for example because the clients
+// send an alias. total_would_throttle then stays at 0, and any limit looks safe.
+func (e *explanation) describeMonitoring() (all sentences) {
+	all.add("In _wlm/stats, check that the group's total_completions rises. If it does not, no search reaches the group.")
+	for _, g := range e.q.goals {
+		if groups := e.limitedGroupsOf(g); groups != nil && g.boundsThrottling() {
+			all.add("%s", e.describeWouldThrottle(g, groups))
+		}
+	}
+	return all
+}
+
+// describeWouldThrottle says how the statistic total_would_throttle of a goal's groups compares with the goal. That
+// statistic counts every first attempt of every search in a group, so it can exceed a goal that is met.
+func (e *explanation) describeWouldThrottle(g goal, groups []string) string {
+	growth := "Summed over all nodes, total_would_throttle"
+	if len(groups) > 1 {
+		growth = "Summed over all nodes and these groups, total_would_throttle"
+	}
+
+	var alsoCounted []string
+	if e.retryingLoads(g) != nil {
+		alsoCounted = append(alsoCounted, "first attempts that would be retried")
+	}
+	isOutsideGoal := func(s sender) bool { return slices.Contains(groups, s.group) && !g.selects(s.origin) }
+	if g.period.isSet() || slices.ContainsFunc(e.q.count.senders, isOutsideGoal) {
+		alsoCounted = append(alsoCounted, "the group's searches that your goal leaves out")
+	}
+	if alsoCounted == nil {
+		return fmt.Sprintf("%s should grow by %s of %s.", growth, g.describeBound(), g.describeSearches())
+	}
+	return fmt.Sprintf("%s can grow by far more than %s of the group's searches, even if your goal is met. It also counts %s.",
+		growth, g.boundText, joinWords(alsoCounted, "and"))
+}
+
+// limitedGroupsOf returns the names of the groups that get a recommended limit and have searches of a goal.
+func (e *explanation) limitedGroupsOf(g goal) (names []string) {
+	for _, group := range e.q.limitedGroups(e.offered.file) {
+		if e.q.count.trafficOf(&g.subject, group.Name).all > 0 {
+			names = append(names, group.Name)
+		}
+	}
+	return names
+}
+
+// retryingLoads returns the names of the loads that retry a 429 of a goal's searches in a limited group.
+func (e *explanation) retryingLoads(g goal) (names []string) {
+	groups := e.limitedGroupsOf(g)
+	for _, l := range e.offered.file.Filled().Load {
+		retries429 := l.Retry != nil && (l.Retry.Statuses == nil || slices.Contains(l.Retry.Statuses, http.StatusTooManyRequests))
+		isOfGoal := func(s sender) bool {
+			return s.load == l.Name && slices.Contains(groups, s.group) && g.selects(s.origin)
+		}
+		if retries429 && slices.ContainsFunc(e.q.count.senders, isOfGoal) {
+			names = append(names, l.Name)
+		}
+	}
+	return names
+}
+
+// describeRetries says what a goal on throttled searches counts, if its clients retry.
+func (e *explanation) describeRetries() (all sentences) {
+	for _, g := range e.q.goals {
+		if loads := e.retryingLoads(g); loads != nil && g.boundsThrottling() {
+			all.add("The clients of %s retry, so a search counts as throttled only if its last attempt gets a 429.",
+				describeLoads(loads))
+		}
+	}
+	return all
+}
+
+// howToCountSearches tells the user how to work out what percentage of a group's searches a limit in monitor
+// mode would throttle. That is OpenSearch's statistic total_would_throttle, divided by the group's
+// number of searches. But OpenSearch counts searches only per node. So the text also says what
+// percentage of all searches the group has, as far as that is known.
+func (e *explanation) howToCountSearches() string {
+	const read = "To learn what fraction of a group's searches the limit would throttle at their first attempt, " +
+		"read total_would_throttle in _wlm/stats at the start and at the end of a period. " +
+		"Add up its growth on all nodes. " +
+		"Divide that sum by the group's number of searches in the same period. "
+	const notCompletions = "Do not divide by total_completions, which includes shard tasks."
+	var percentages []string
+	for _, g := range e.q.limitedGroups(e.offered.file) {
+		share, known := e.describeShare(g.Name)
+		if !known {
+			return read + "The polls do not tell the group's share of all searches, so count its searches yourself. " + notCompletions
+		}
+		percentages = append(percentages, fmt.Sprintf("%s for group %q", share, g.Name))
+	}
+
+	source := "That is its share in the scenario, so use a lower one if your cluster has searches that the scenario lacks. "
+	if e.q.hasDistortion(scenario.LogPolled) { // Polls count all of a cluster's searches.
+		source = ""
+	}
+	return read + "You must estimate that number, because search.request.took.total in _nodes/stats counts the searches of all groups together. " +
+		"To estimate one group's searches, multiply the growth of that total by the group's share of all searches (" + joinWords(percentages, "and") + "). " +
+		source + notCompletions
+}
+
+// describeShare returns a group's percentage of all searches.
+func (e *explanation) describeShare(group string) (text string, known bool) {
+	if e.q.hasDistortion(scenario.LogPolled) {
+		return e.q.describePolledShare(group)
+	}
+	c := e.chosen()
+	all := result.Together(slices.Concat(slices.Collect(maps.Values(c.Loads))...))
+	return result.Percent(all.Share(result.Together(c.Groups[group]).Sent)), true
+}

@@ -1,0 +1,101 @@
+package size
+
+import (
+	"slices"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// nextStep tells the user what to do next. It gives the first advice that applies:
+//
+//  1. Measure the real cluster with wlmsim import --poll. This applies if the limit rests on an
+//     uncertain import, and polling is both untried and able to help. It also applies if polls
+//     missed throttled searches. A group that throttles must go into monitor mode first.
+//  2. Try the limit in monitor mode. This applies if hasRequests is true, which means that the output
+//     includes the HTTP requests to set that up.
+//  3. Check the limit with wlmsim run.
+func (e *explanation) nextStep(hasRequests bool) string {
+	const poll = "wlmsim import URL --poll"
+	monitorMode := "put the group in monitor mode"
+	if len(e.q.limitedGroups(e.offered.file)) > 1 {
+		monitorMode = "put the groups in monitor mode"
+	}
+	if hasRequests {
+		monitorMode += " with the requests below"
+	}
+
+	q := e.q
+	polled := q.hasDistortion(scenario.LogPolled)
+	pollsWouldHelp := !polled && e.restsOnUncertainImport() && q.pollsCanSize()
+	switch {
+	case polled && q.throttlesTooManyForPolls():
+		return "Next, " + monitorMode + ", so that polls can see all searches. Then poll again: " + poll
+	case pollsWouldHelp && q.throttlesTooManyForPolls():
+		return "Next, " + monitorMode + ", because polls cannot see throttled searches. Then get better data: " + poll
+	case pollsWouldHelp:
+		return "Next, get better data from the running cluster: " + poll
+	case hasRequests:
+		return "Next, try the limit in monitor mode with the requests below."
+	}
+	return "Next, check it with the full simulation: " + e.runCommand()
+}
+
+// restsOnUncertainImport reports whether an import lacks something that polls would show. The assumption of a
+// single user does not count, since polls show no users either.
+func (e *explanation) restsOnUncertainImport() bool {
+	assumptions := len(e.offer.assumptions)
+	if e.offer.singleUserLoads != nil {
+		assumptions--
+	}
+	return e.q.file.Imported != nil && (e.offer.risks != nil || e.fromCounters() || assumptions > 0)
+}
+
+// pollsCanSize reports whether the same goals could be sized from polls. Polls show only the indices of the
+// searches, and overstate their durations.
+func (q *Question) pollsCanSize() bool {
+	needsLog := func(g goal) bool { return !g.boundsThrottling() || g.aboutUsers() || g.period.isSet() }
+	needsMoreThanIndices := func(g scenario.Group) bool {
+		rules := slices.DeleteFunc(slices.Clone(q.file.Rules), func(r scenario.Rule) bool { return r.Group != g.Name })
+		byPrincipal := slices.ContainsFunc(rules, func(r scenario.Rule) bool { return len(r.Users)+len(r.Roles) > 0 })
+		// A real group always has resource limits, whereas one that the import made up has none.
+		onlyByHeader := len(rules) == 0 && g.ResourceLimits != nil
+		return q.sizesGroup(g.Name) && (g.By == cluster.ByRole || byPrincipal || onlyByHeader)
+	}
+	return !q.goals.any(needsLog) && !slices.ContainsFunc(q.file.Groups, needsMoreThanIndices)
+}
+
+// throttledShare returns the largest fraction of a sized group's searches that the real cluster throttled, as far
+// as the import knows.
+func (q *Question) throttledShare() (share float64) {
+	byGroup := q.imported().ThrottledShare
+	sized := 0
+	for _, g := range q.file.Groups {
+		if q.sizesGroup(g.Name) {
+			share = max(share, byGroup[g.Name])
+			sized += q.count.trafficTo(g.Name, "").all
+		}
+	}
+
+	polled := q.hasDistortion(scenario.LogPolled)
+	if !q.hasDistortion(scenario.LogRetries) || (polled && byGroup != nil) {
+		return share
+	}
+	// The file has only the number of all 429s, so they may all belong to the sized groups. A log has those
+	// searches in its trace, whereas polls lack them.
+	throttled := q.distortion(scenario.LogRetries).Count
+	if polled {
+		sized += throttled
+	}
+	if throttled == 0 || throttled > sized { // A count of 0 means that it is unknown.
+		return 1
+	}
+	return max(share, float64(throttled)/float64(sized))
+}
+
+// throttlesTooManyForPolls reports whether polls would miss enough throttled searches to make the limit too low.
+// They can do without up to 1% of the searches, or half of what the strictest goal allows.
+func (q *Question) throttlesTooManyForPolls() bool {
+	share := q.throttledShare()
+	return share > 0.01 || q.goals.any(func(g goal) bool { return g.boundsThrottling() && share > g.bound/2 })
+}

@@ -1,0 +1,192 @@
+package size
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/internal/throttleby"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// lead returns the first sentences of the answer: the recommended limit, the one that independent senders need,
+// and the next step. If no limit is recommended, it returns one sentence that says why. hasRequests is true if the
+// output has the HTTP requests that try the limit in monitor mode.
+func (e *explanation) lead(hasRequests bool) []string {
+	if e.offer.values == nil {
+		return []string{e.whyNoOffer()}
+	}
+	return slices.Concat([]string{e.headline()}, e.describeIndependentSenders(), []string{e.nextStep(hasRequests)})
+}
+
+// reasons returns the sentences that follow the [explanation.lead]. They say what the recommended limit achieves,
+// and how far to trust it.
+func (e *explanation) reasons() []string {
+	if e.offer.values == nil {
+		return nil
+	}
+	return slices.Concat([]string{e.describeTrust()}, e.describeRetries(), e.howToSimulateIndependentSenders())
+}
+
+func (e *explanation) headline() string {
+	var buckets []string
+	for _, g := range e.q.limitedGroups(e.offered.file) {
+		each := ""
+		if by, ok := throttleby.Lookup(g.By); ok {
+			each = "each " + by.Noun + " in "
+		}
+		buckets = append(buckets, fmt.Sprintf("%sgroup %q", each, g.Name))
+	}
+	headline := "Start with " + e.q.axes.describe(e.offer.values)
+	if e.q.axes.anyLimit() {
+		headline += " for " + joinWords(buckets, "and")
+	}
+	if doubt := e.describeDoubt(); doubt != "" {
+		headline += ". " + doubt
+	}
+	return headline + "."
+}
+
+// describeDoubt returns a sentence on the direction in which the recommended limit may be wrong, or "".
+func (e *explanation) describeDoubt() string {
+	o := &e.offer
+	if o.risks == nil {
+		return e.describeExcess()
+	}
+	if e.q.hasDistortion(scenario.LogPolled) {
+		return e.describePollDoubt()
+	}
+
+	isAboveOne := func(value string) bool { return limitRank(value, true) > 1 }
+	noneIsLower := e.wantsLargest && !slices.ContainsFunc(o.values, isAboveOne)
+	if len(o.risks) == o.unmetWorstCases || noneIsLower || !e.q.axes.anyLimit() {
+		return "It may not meet your goals"
+	}
+
+	likelihood, direction := "is probably", "higher"
+	if o.unservedRisk != "" && len(o.risks)-o.unmetWorstCases == 1 {
+		likelihood = "may be" // The 502s and 503s may all be retries.
+	}
+	if e.wantsLargest {
+		direction = "lower"
+	}
+	return fmt.Sprintf("The limit that you really need %s %s", likelihood, direction)
+}
+
+// describeExcess says that a lower limit may be enough, if the recommended one allows for a worst case. It returns
+// "" if the scenario needs that limit even without the worst case. Polls and counters can also hide searches, so
+// [explanation.describeTrust] states their doubts instead.
+func (e *explanation) describeExcess() (text string) {
+	if e.wantsLargest || e.q.hasDistortion(scenario.LogPolled) || e.fromCounters() {
+		return ""
+	}
+	const muchHigher = 1.5 // Up to this ratio, the manual calls a limit close to the right one.
+	for i, a := range e.q.axes {
+		offered, lowest := limitRank(e.offer.values[i], true), limitRank(e.offer.lowest[i], true)
+		switch {
+		case !a.isLimit || lowest == 0:
+		case float64(offered) > muchHigher*float64(lowest):
+			return "It may be much too high"
+		case offered > lowest:
+			text = "It may be too high"
+		}
+	}
+	return text
+}
+
+func (e *explanation) whyNoOffer() string {
+	q, c := e.q, e.chosen()
+	var values []string
+	for _, g := range q.goals {
+		values = append(values, g.format(g.metric.of(c.total(g))))
+	}
+	switch unlimited := len(q.axes) == 0 || c.Free; {
+	case len(q.goals) == 0:
+		return fmt.Sprintf("To get a recommendation, add a goal such as --goal %s.",
+			result.Quoted(q.file.Load[0].Name+".throttled < 2%"))
+	case e.offer.needsUsers:
+		return "No limit can be recommended: how well a per-user limit protects others depends on the number of users, which is unknown. Import with --user-count, or set by: group."
+	case e.offer.whyWithdrawn != "":
+		return fmt.Sprintf("No limit can be recommended: %s.", e.offer.whyWithdrawn)
+	case c.whyFailing != "" && unlimited:
+		return fmt.Sprintf("No limit can be recommended: %s.", c.whyFailing)
+	case c.whyFailing != "":
+		return fmt.Sprintf("No limit can be recommended: with %s, %s.", q.axes.describe(c.Values), c.whyFailing)
+	case c.Meets:
+		return fmt.Sprintf("Without a limit, the cluster %s.", q.goals.describe())
+	case unlimited:
+		return fmt.Sprintf("Without a limit, the cluster misses the goals, with %s.", joinWords(values, "and"))
+	}
+	tried := "value"
+	if q.axes.anyLimit() { // The row without a limit is never chosen, even with node_limit=1,none.
+		tried = "limit"
+	}
+	return fmt.Sprintf("No %s tried %s: %s comes closest, with %s.",
+		tried, q.goals.describe(), q.axes.describe(c.Values), joinWords(values, "and"))
+}
+
+// describeTrust returns sentences on what the recommended limit achieves, under which assumptions, and
+// the main reason to doubt it.
+func (e *explanation) describeTrust() string {
+	q := e.q
+	text := fmt.Sprintf("It is the %s that %s", e.superlative(), q.goals.describe())
+	if e.independent != nil && e.independent.Values != nil { // "It" could mean either of two limits.
+		text = fmt.Sprintf("The %s that %s is %s", e.superlative(), q.goals.describe(), q.axes.describe(e.offer.values))
+	}
+	// The limits were compared on the busiest period of the log alone. One run of the whole log then
+	// showed that the chosen limit meets the goals, but not that it is the best.
+	if e.chosen().sampled && !q.countDecidesGoals() {
+		text += " in the busiest period of the trace"
+	}
+	text += e.describeAssumptions()
+
+	coverage, _ := e.describePollCoverage()
+	switch {
+	case e.offer.risks != nil:
+		return text + ". However, " + e.offer.risks[0] + coverage + "."
+	case q.hasDistortion(scenario.LogPolled):
+		return text + coverage + "."
+	case e.fromCounters():
+		return text + ". However, the load is fitted to counters, which hide bursts."
+	}
+	return text + "."
+}
+
+// describeAssumptions returns text to append to a sentence. It names the worst cases that the recommended limit
+// allows for, and is "" if there are none.
+func (e *explanation) describeAssumptions() (text string) {
+	o := &e.offer
+	fileIsWorstCase := e.q.users == usersMerged && o.singleUserLoads != nil
+	if o.assumptions != nil && !fileIsWorstCase && slices.Equal(o.values, e.chosen().Values) {
+		text = ". The result is the same with " + joinWords(o.assumptions, "and")
+	} else if o.assumptions != nil {
+		text = ". This result assumes " + strings.Join(o.assumptions, ". It also assumes ")
+	}
+	if e.explainsUnknownNodes() {
+		text += ". The log does not say which node received each search"
+	}
+	return text
+}
+
+// explainsUnknownNodes reports whether the assumption of a single node is due to a log without nodes. The answer
+// then says so beside the assumption, instead of in a warning.
+func (e *explanation) explainsUnknownNodes() bool {
+	return e.offer.values != nil && e.offer.singleNode && e.q.hasDistortion(scenario.LogNodes)
+}
+
+// fromCounters reports whether wlmsim import generated the loads from a cluster's statistics alone,
+// without knowing any individual search.
+func (e *explanation) fromCounters() bool {
+	return e.q.imported().UsersAssumed && len(e.q.count.searches) == 0
+}
+
+func (e *explanation) superlative() string {
+	switch {
+	case !e.q.bisect && (len(e.q.axes) > 1 || !e.q.axes.anyLimit()):
+		return "first option"
+	case e.wantsLargest:
+		return "largest limit"
+	}
+	return "smallest limit"
+}
