@@ -17,7 +17,7 @@ func TestUpdateKeepsItsValuesAcrossJSON(t *testing.T) {
 	require.NoError(t, json.Unmarshal(text, &update))
 	var got []any
 	update.Deliver(func(line string) { got = append(got, line) }, func(left time.Duration) { got = append(got, left) })
-	require.Equal(t, []any{time.Minute, "scenario at 1s, about 1m left, waiting for the last step or load to end at 1h"}, got)
+	require.Equal(t, []any{time.Minute, "at 1s of the scenario, about 1m left, waiting for the last step or load to end at 1h"}, got)
 }
 
 func TestTrackerLeavesOutTheStartUpAndNoticesAHang(t *testing.T) {

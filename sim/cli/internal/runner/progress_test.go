@@ -52,11 +52,21 @@ func TestProgressAdvisesOnceIfMinutesAreLeft(t *testing.T) {
 			time.Sleep(10 * time.Second)
 			pace.Report{At: time.Second, PlannedEnd: time.Hour, Left: left}.Update().Deliver(p.waiting, p.advise)
 		}
-		require.Equal(t, `running for 10s: scenario at 1s, about 1m left, waiting for the last step or load to end at 1h
+		require.Equal(t, `running for 10s: at 1s of the scenario, about 1m left, waiting for the last step or load to end at 1h
 advice
-running for 20s: scenario at 1s, about 9m left, waiting for the last step or load to end at 1h
-running for 30s: scenario at 1s, about 8m left, waiting for the last step or load to end at 1h
+running for 20s: at 1s of the scenario, about 9m left, waiting for the last step or load to end at 1h
+running for 30s: at 1s of the scenario, about 8m left, waiting for the last step or load to end at 1h
 `, out.String())
+	})
+}
+
+func TestProgressOfOneRunAmongSeveralIsASentence(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out bytes.Buffer
+		p := NewProgress(&out, 0, "run", 2)
+		time.Sleep(10 * time.Second)
+		pace.Report{At: 45 * time.Second, PlannedEnd: time.Hour}.Update().Deliver(p.waiting, nil)
+		require.Contains(t, out.String(), "; one is at 45s of the scenario, waiting for the last step or load to end at 1h\n")
 	})
 }
 
