@@ -54,7 +54,7 @@ func TestEveryComparisonShowsEveryMetric(t *testing.T) {
 	rows := map[string]string{
 		"Sent": "sent +100 +107", "Served": "served +40 +47", "Partial": "partial +0 +7", "Refused": "throttled +20 +27",
 		"GaveUp": "gave up +0 +7", "Failed": "errors +10 +17", "Rejected": "rejected +10 +17",
-		"Contended": "throttled +20 +13", "Retried429": "429s retried +0 +7", "TimedOut": "timed out +0 +7",
+		"Contended": "throttled +20 +13", "Retried429": "429 backoffs +0 +7", "TimedOut": "timed out +0 +7",
 		"SlowestErrorMS": "slowest error +10 ms +17 ms",
 
 		"Latency.Mean": "mean +10 ms +17 ms", "Latency.P50": "median +10 ms +17 ms", "Latency.P90": "p90 +10 ms +17 ms",
@@ -132,10 +132,10 @@ func TestCountThatAnOlderResultLacksIsUnknown(t *testing.T) {
 	counted.Partial = 1
 	text, equal = diff(t, old, directory(t, withSearches(counted)))
 	require.False(t, equal)
-	for _, row := range []string{"partial +0 +1", "timed out +unknown +3", "429s retried +unknown +2", "429s, node limit +unknown +4"} {
+	for _, row := range []string{"partial +0 +1", "timed out +unknown +3", "429 backoffs +unknown +2", "429s, node limit +unknown +4"} {
 		require.Regexp(t, row, text)
 	}
 
 	text, _ = diff(t, directory(t, withSearches(plain)), directory(t, withSearches(counted)))
-	require.Regexp(t, `timed out +0 +3\n.*429s retried +0 +2`, text, "this release's 0 is known")
+	require.Regexp(t, `timed out +0 +3\n.*429 backoffs +0 +2`, text, "this release's 0 is known")
 }

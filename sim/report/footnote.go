@@ -32,7 +32,7 @@ const (
 	aboutLag       footnote = `"lag" lasts from publishing a cluster state until all listeners have run.`
 	aboutTimeline  footnote = "Each row counts the searches that were sent in its period."
 	aboutShortened footnote = `"..." shortens a description that an earlier row has in full.`
-	aboutAttempts  footnote = "The explanations above also count the 429s that a client retried or never saw. " +
+	aboutAttempts  footnote = "The explanations above also count the 429s that led to a backoff, or that no client saw. " +
 		"The tables count each search once, by its final result."
 )
 

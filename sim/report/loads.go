@@ -143,7 +143,7 @@ func causeLines(load string, runs []result.Searches, explained bool) (lines []st
 	if !explained && counts.Causes() != (result.Causes{}) {
 		line := fmt.Sprintf("429s of load %q, by cause: %s", load, counts.ListCauses())
 		if counts.Retried429 > 0 { // Only the last attempt of a search has a cause.
-			line += fmt.Sprintf(", and %d retried", counts.Retried429)
+			line += fmt.Sprintf(", and %d that led to a backoff", counts.Retried429)
 		}
 		lines = append(lines, line)
 	}

@@ -222,7 +222,7 @@ func sizeLegend(s *result.Sizing) (lines []string) {
 		{m.Rejected.Label, "the percentage of searches that ended with a 429 from a full thread pool or a resource limit"},
 		{m.Partial.Label, "the percentage of searches that got 200 although some shards failed"},
 		{m.GaveUp.Label, "the percentage of searches that their client canceled"},
-		{m.Retried429.Label, "how many 429s the clients retried, as a percentage of the searches. It can exceed 100%, since a search can be retried several times"},
+		{m.Retried429.Label, "how many 429s made a client back off to retry, as a percentage of the searches. It can exceed 100%, since a search can back off several times. It includes the backoffs during which a client gave up"},
 		{"p95", "the 95th percentile of the latency of the searches that were served"},
 	} {
 		if headings[entry.heading] {

@@ -452,7 +452,7 @@ test('charts, timeline and table agree for every shipped scenario with a load', 
 function countsOnThePage() {
   const add = (counts, load, outcome, text) => {
     const n = Number(text.replaceAll(',', ''));
-    if (n > 0 && !['sent', '429s retried', 'throttled %', 'in flight'].includes(outcome)) counts[`${load} ${outcome}`] = (counts[`${load} ${outcome}`] ?? 0) + n;
+    if (n > 0 && !['sent', '429 backoffs', 'throttled %', 'in flight'].includes(outcome)) counts[`${load} ${outcome}`] = (counts[`${load} ${outcome}`] ?? 0) + n;
   };
   const ofTable = (table) => {
     const counts = {}, heads = [...table.querySelectorAll('th')].map((th) => th.textContent.toLowerCase().replace('of which ', '')).reverse();
