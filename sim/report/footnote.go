@@ -24,8 +24,8 @@ const (
 	aboutNoTimeouts footnote = `"timeouts not explored" means that no response was delayed until a timeout fired.`
 	aboutStall      footnote = "To explore timeouts, a schedule can have one step named cluster.stall. " +
 		"In that step, all threads wait while time passes, so a response can come too late."
-	aboutNotApplied footnote = `"not applied" means that the node let the search skip its group's limit, ` +
-		"for example because workload management was off, a per-user limit found no user, or no node could own a shared limit."
+	aboutNotApplied footnote = `"not applied" means that the search was not checked against its group's concurrency limit. ` +
+		"For example, a resource limit had already rejected it, workload management was off, a per-user limit found no user, or no node could own a shared limit."
 	aboutSchedules footnote = `A schedule lists the threads as they ran. "a×2" is two steps of thread a.`
 	aboutMessages  footnote = `"m1>d1.gossip" or "m1>d1.raft" is a step that delivers a message from m1 to d1.`
 	aboutSteps     footnote = `"1/2" means 1 of 2 permits in use. "v1" is a version of the cluster state.`
