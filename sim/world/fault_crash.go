@@ -78,5 +78,7 @@ func (w *world) restart(m *member) {
 			Verdict: check.Inconclusive,
 			Message: fmt.Sprintf("node %s did not restart: %v", m.name, err),
 		})
+		return
 	}
+	w.player.NoteNodeIsBack(m.name)
 }

@@ -36,6 +36,9 @@ func (w *world) join(a *scenario.Action) error {
 		if response.Status == 200 {
 			inc.joining.Store(false)
 			inc.recordIfNameIsShared(withdrawn)
+			if !inc.hasEnded() && inc.leave.Load() == notLeaving { // Otherwise its own outage has begun.
+				w.player.NoteNodeIsBack(j.Node)
+			}
 		}
 		response.Node = j.Node
 		response.Took = w.player.Now() - sent

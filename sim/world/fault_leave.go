@@ -66,11 +66,11 @@ func (w *world) leave(l *scenario.Leave, effect *player.Effect) error {
 		w.player.Background.Go(d.yieldToNamesake)
 	}
 
+	away := &player.Fault{Text: m.name + " away", Type: history.NodeDown.On(m.name), StillLeaving: d.isPending}
 	if kind == leavingForGood {
-		w.player.RecordEndlessFault(m.name + " away")
+		w.player.RecordEndlessFault(away)
 		return nil
 	}
-	away := &player.Fault{Text: m.name + " away", Type: history.NodeDown.On(m.name), StillLeaving: d.isPending}
 	away.End = func() {
 		<-d.stopped
 		if inc.crashed && !m.restartSkipped.Swap(false) {

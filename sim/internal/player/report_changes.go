@@ -28,9 +28,11 @@ type change struct {
 	// The flag request is set if a client sent the change. Such a change is instant, unless it was
 	// pending: it then lasts until its response.
 	request bool
-	fault   *Fault // This is set for a fault whose effect can end before its step; see [Fault.InProcess].
+	fault   *Fault // This is set for a fault, whose effect can end before its step; see [Player.NoteEffectEnded].
 
-	endedWithNode bool // This is set for a hold that ended because its node had crashed or left.
+	// endedWithNode is set for a fault that ended as a side effect of another step: a hold whose node crashed or
+	// left, or an outage whose node was replaced.
+	endedWithNode bool
 }
 
 // noResponseNote is the note of a request that ended without a response, as when its connection was reset.
@@ -133,11 +135,12 @@ func (c *changes) listByEffect() []change {
 	return all
 }
 
-// RecordEndlessFault adds a fault that lasts for the rest of the run to the report's timeline. Faults
-// that can end are added by [Player.StartFault] instead.
-func (p *Player) RecordEndlessFault(text string) {
+// RecordEndlessFault adds a fault that no step ends to the report's timeline. Only its Text and Type are
+// used. Faults that a step can end are added by [Player.StartFault] instead.
+func (p *Player) RecordEndlessFault(one *Fault) {
 	p.skipped.injections.Add(1)
-	p.changes.add(change{text: text, from: p.Now(), to: forever})
+	p.endlessFaults.Add(one)
+	p.changes.add(change{text: one.Text, from: p.Now(), to: forever, fault: one})
 }
 
 // recordChange adds an instant step that the backend has carried out, such as "lead", to the report's
@@ -145,9 +148,10 @@ func (p *Player) RecordEndlessFault(text string) {
 func (p *Player) recordChange(a *scenario.Action) {
 	now, text := p.Now(), changeText(a)
 	if a.Lead != nil {
-		text = "leadership transfer to " + a.Lead.Node
+		// The transfer may still fail, and the named node may be the leader already.
+		text = "request to make " + a.Lead.Node + " the leader"
 		if a.Lead.Node == scenario.Any {
-			text += " other manager"
+			text = "request for another leader"
 		}
 	}
 	if !p.script.explored {

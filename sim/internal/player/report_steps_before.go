@@ -13,7 +13,7 @@ import (
 //
 // It reads the changes instead of the timeline's periods, because a merged period may have steps that came
 // after that time. It passes over the verdicts of failure detection, which only follow from a step, and
-// likewise over the end of a hold whose node went down.
+// likewise over the end of a hold whose node went down, and of an outage whose node was replaced.
 func stepsBefore(all []change, seconds float64) string {
 	all = slices.DeleteFunc(slices.Clone(all), func(c change) bool { return c.verdict })
 	for i := range all {
