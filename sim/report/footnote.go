@@ -31,6 +31,7 @@ const (
 	aboutSteps     footnote = `"1/2" means 1 of 2 permits in use. "v1" is a version of the cluster state.`
 	aboutLag       footnote = `"lag" lasts from publishing a cluster state until all listeners have run.`
 	aboutTimeline  footnote = "Each row counts the searches that were sent in its period."
+	aboutRunHelp   footnote = "To learn how to read this table, run: wlmsim help run"
 	aboutShortened footnote = `"..." shortens a description that an earlier row has in full.`
 	aboutAttempts  footnote = "The explanations above also count the 429s that led to a backoff, or that no client saw. " +
 		"The tables count each search once, by its final result."

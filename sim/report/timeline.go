@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/columns"
 	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -74,9 +75,13 @@ func (p *printer) timeline(r *result.Result) {
 	}
 
 	p.timelineTable(r, periods)
-	p.explain(aboutTimeline)
-	if slices.ContainsFunc(periods, func(period result.Period) bool { return strings.Contains(period.Brief, " ...") }) {
-		p.explain(aboutShortened)
+	if r.Verdict == check.Passed && !p.Verbose {
+		p.explain(aboutRunHelp)
+	} else {
+		p.explain(aboutTimeline)
+		if slices.ContainsFunc(periods, func(period result.Period) bool { return strings.Contains(period.Brief, " ...") }) {
+			p.explain(aboutShortened)
+		}
 	}
 	var changes []string
 	for _, c := range r.Timeline.Changes {
