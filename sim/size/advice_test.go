@@ -116,10 +116,10 @@ func TestAnswerClaimsOnlyWhatWasSized(t *testing.T) {
 func TestBriefAnswerBeginsWithTheLimitAndEndsWithMonitorMode(t *testing.T) {
 	r := answer(t, writeFile(t, roundRobinShop), size.Options{Goals: []string{"shop.throttled < 2%"}, Seed: 1, Runs: 10})
 	brief := textOf(t, r, report.Options{})
-	require.Regexp(t, `^Start with node_limit 6 .*\nIf your clients .* use node_limit 8\.\nNext, .*\n\n`+
-		`The smallest limit .* is node_limit 6\.\nTo simulate .*"via: coordinators"\.\nWith node c1 down, .* node_limit 8.*\n\n`+
+	require.Regexp(t, `^Start with node_limit 6 .*\nIf your clients .* use 8\.\nNext, .*\n\n`+
+		`6 is the smallest limit .* To simulate .*"via: coordinators"\. With node c1 down, .* node_limit 8.*\n\n`+
 		`(# .*\nPUT .*\n\{.*\n){3}\n`+
-		`In _wlm/stats, .*total_completions rises.*\n.*should grow by under 2% .*\n.*--verbose\.\n$`, brief)
+		`In _wlm/stats, .*total_completions must rise.* should grow by under 2% .* --verbose\.\n$`, brief)
 
 	verbose := textOf(t, r, report.Options{Verbose: true})
 	for _, detail := range []string{"search.request.took.total", "That is its share in the scenario", "node_limit applies to each"} {

@@ -195,7 +195,7 @@ func TestClaimsAboutGeneratedFilesHold(t *testing.T) {
 		if strings.Contains(r.text, "The result is the same with") {
 			assumed = nil
 		}
-		if r.claims(`[Tt]he smallest limit`) != nil && limit > 1 {
+		if r.claims(`the smallest limit`) != nil && limit > 1 {
 			require.Greater(t, f.throttled(t, limit-1, "", assumed...), tooLowShare, "a lower limit under %v", assumed)
 		}
 		if r.claims(`It may be (much )?too high`) != nil {
@@ -212,7 +212,7 @@ func TestClaimsAboutGeneratedFilesHold(t *testing.T) {
 
 // checkOtherLimits acts on the claims for other senders, a node that is down, and a cluster without users.
 func (f generatedFile) checkOtherLimits(t *testing.T, r reading, limit int) {
-	if m := r.claims(`pick nodes independently, .* use node_limit (\d+)\.`); m != nil {
+	if m := r.claims(`pick nodes independently, .* use (\d+)\.`); m != nil {
 		var set []string
 		for name, via := range r.IndependentSenders.Via {
 			require.Contains(t, r.text, `"via: `+via+`"`)
@@ -267,7 +267,7 @@ func TestClaimsAboutListedLimitsHold(t *testing.T) {
 		if strings.Contains(r.text, "The result is the same with") {
 			assumed = nil
 		}
-		require.NotNil(t, r.claims(`[Tt]he first option`))
+		require.NotNil(t, r.claims(`the first option`))
 		require.Less(t, f.throttled(t, limits[chosen], "", assumed...), enoughShare)
 		for _, earlier := range limits[:chosen] {
 			require.Greater(t, f.throttled(t, earlier, "", assumed...), tooLowShare, "node_limit %d", earlier)

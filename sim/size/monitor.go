@@ -15,7 +15,7 @@ import (
 // They begin with a check that the group gets searches. A rule can match nothing, for example because the clients
 // send an alias. total_would_throttle then stays at 0, and any limit looks safe.
 func (e *explanation) describeMonitoring() (all sentences) {
-	all.add("In _wlm/stats, check that the group's total_completions rises. If it does not, no search reaches the group.")
+	all.add("In _wlm/stats, the group's total_completions must rise, or no search reaches the group.")
 	for _, g := range e.q.goals {
 		if groups := e.limitedGroupsOf(g); groups != nil && g.boundsThrottling() {
 			all.add("%s", e.describeWouldThrottle(g, groups))

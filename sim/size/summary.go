@@ -130,10 +130,14 @@ func (e *explanation) whyNoOffer() string {
 // the main reason to doubt it.
 func (e *explanation) describeTrust() string {
 	q := e.q
-	text := fmt.Sprintf("It is the %s that %s", e.superlative(), q.goals.describe())
+	subject := "It"
 	if e.independent != nil && e.independent.Values != nil { // "It" could mean either of two limits.
-		text = fmt.Sprintf("The %s that %s is %s", e.superlative(), q.goals.describe(), q.axes.describe(e.offer.values))
+		subject = "The first recommendation"
+		if q.axes.oneNodeLimit() {
+			subject = e.offer.values[0]
+		}
 	}
+	text := fmt.Sprintf("%s is the %s that %s", subject, e.superlative(), q.goals.describe())
 	// The limits were compared on the busiest period of the log alone. One run of the whole log then
 	// showed that the chosen limit meets the goals, but not that it is the best.
 	if e.chosen().sampled && !q.countDecidesGoals() {
