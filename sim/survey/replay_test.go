@@ -102,7 +102,7 @@ func TestClusterSuppliesMissingDurations(t *testing.T) {
 		log += fmt.Sprintf("%dms,ann,logs\n", 100*i)
 	}
 	f := imported(t, readLog(t, log), steady().watch(t))
-	require.Equal(t, &scenario.Imported{Distortions: []scenario.Distortion{{Kind: scenario.LogMeanDurations, Count: 200}}}, f.Imported)
+	require.Equal(t, &scenario.Imported{Distortions: []scenario.Distortion{{Kind: scenario.LogNodes}, {Kind: scenario.LogMeanDurations, Count: 200}}}, f.Imported)
 	require.InEpsilon(t, 120, simulate(t, f).Searches.Latency.Mean, 0.05)
 }
 
