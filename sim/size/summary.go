@@ -63,6 +63,9 @@ func (e *explanation) describeDoubt() string {
 	if len(o.risks) == o.unmetWorstCases || noneIsLower || !e.q.axes.anyLimit() {
 		return "It may not meet your goals"
 	}
+	if e.q.mayHaveTooMuchLoad() {
+		return "The limit that you really need may be higher or lower"
+	}
 
 	likelihood, direction := "is probably", "higher"
 	if o.unservedRisk != "" && len(o.risks)-o.unmetWorstCases == 1 {
@@ -76,9 +79,10 @@ func (e *explanation) describeDoubt() string {
 
 // describeExcess says that a lower limit may be enough, if the recommended one allows for a worst case. It returns
 // "" if the scenario needs that limit even without the worst case. Polls and counters can also hide searches, so
-// [explanation.describeTrust] states their doubts instead.
+// [explanation.describeTrust] states their doubts instead. So does [explanation.doubtWarnings] for an import that
+// may have missed load.
 func (e *explanation) describeExcess() (text string) {
-	if e.wantsLargest || e.q.hasDistortion(scenario.LogPolled) || e.fromCounters() {
+	if e.wantsLargest || e.q.hasDistortion(scenario.LogPolled) || e.fromCounters() || e.q.mayHaveTooLittleLoad() {
 		return ""
 	}
 	const muchHigher = 1.5 // Up to this ratio, the manual calls a limit close to the right one.

@@ -108,7 +108,7 @@ func TestClusterSuppliesMissingDurations(t *testing.T) {
 
 func TestAssumedUnitIsAWarningOfTheScenario(t *testing.T) {
 	r := readLog(t, "time,user,index,duration\n2026-01-05T10:00:00.100Z,bob,logs,20\n2026-01-05T10:00:01.350Z,bob,logs,35\n")
-	require.Contains(t, strings.Join(imported(t, r, nil).Imported.Warnings, "\n"), "assumed to be milliseconds")
+	require.Contains(t, imported(t, r, nil).Imported.Doubts[0].Text, "assumed to be milliseconds")
 }
 
 func TestOneFilePerNode(t *testing.T) {

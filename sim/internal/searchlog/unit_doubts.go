@@ -1,0 +1,103 @@
+package searchlog
+
+import (
+	"cmp"
+	"math"
+	"strings"
+)
+
+// UnclearUnit describes durations whose values do not fit the usual unit of their name, such as request_time or took.
+type UnclearUnit struct {
+	Field  string // as written; "" if the unit is clear
+	ReadAs string // "seconds" or "milliseconds"
+	// Suspected is the unit that the values of took suggest, [LargerUnit] or [SmallerUnit]. It is "" for other fields.
+	Suspected string
+}
+
+// These are the units that numbers may really have if they were read as milliseconds.
+const (
+	LargerUnit  = "seconds"
+	SmallerUnit = "microseconds or nanoseconds"
+)
+
+// If most durations are above doubtfulMillis, they may well be microseconds. If most are above implausibleMillis,
+// they are hardly milliseconds.
+const (
+	doubtfulMillis    = 5_000
+	implausibleMillis = 60_000
+)
+
+// suspectedUnit returns [SmallerUnit] if most values are above maxMillis, and [LargerUnit] if most are below 10 and
+// some have decimals. Otherwise the values look like milliseconds, and it returns "".
+func suspectedUnit(values *column, mark byte, maxMillis float64) string {
+	small, large, fractions := 0, 0, false
+	for _, c := range values.all {
+		v, _ := parseNumber(c.text, mark)
+		fractions = fractions || v != math.Trunc(v)
+		if v < 10 {
+			small++
+		} else if v > maxMillis {
+			large++
+		}
+	}
+	switch half := len(values.cells) / 2; {
+	case large > half:
+		return SmallerUnit
+	case small > half && fractions:
+		return LargerUnit
+	}
+	return ""
+}
+
+// isTook reports whether a field is read as milliseconds only because OpenSearch's took has that unit. An
+// application writes took in the unit that its logging library chooses.
+func (f *field) isTook() bool {
+	return f.normalized == "took" || strings.HasSuffix(f.normalized, "_took")
+}
+
+// judgeTookUnit returns the zero value if the values of took look like milliseconds.
+func judgeTookUnit(f *field, values *column, mark byte) UnclearUnit {
+	suspected := suspectedUnit(values, mark, doubtfulMillis)
+	if suspected == "" {
+		return UnclearUnit{}
+	}
+	return UnclearUnit{Field: f.name, ReadAs: "milliseconds", Suspected: suspected}
+}
+
+// statedUnit returns the unit that a field's name states, as took_ms does, or "".
+func (f *field) statedUnit() string {
+	if f.isTook() {
+		return ""
+	}
+	return f.unit
+}
+
+// MixedUnits describes a log with durations in several fields. All bare numbers get the unit of the first field,
+// although the other fields may have another.
+type MixedUnits struct {
+	First, Other string // the names of two such fields, as written; "" if the units are known to be the same
+	// TooShort and TooLong say how some durations may have been misread. Both are true if a unit is unknown.
+	TooShort, TooLong bool
+}
+
+// noteMixedUnits compares the unit of a search's duration with that of the file's first duration.
+func (r *reader) noteMixedUnits(f *field, text string) {
+	first := r.used[durationField]
+	isBare := isNumber(text) || isScientific(text)
+	if first == nil || !isBare || f.normalized == first.normalized {
+		return
+	}
+	firstUnit := units[cmp.Or(first.statedUnit(), r.options.DurationUnit)]
+	ownUnit := units[cmp.Or(f.statedUnit(), r.options.DurationUnit)]
+	unknown := firstUnit == 0 || ownUnit == 0
+	if !unknown && ownUnit == firstUnit {
+		return
+	}
+
+	// --duration-unit applies to both fields, so the first one can be misread too.
+	readAs := cmp.Or(units[r.options.DurationUnit], firstUnit)
+	m := &r.MixedUnits
+	m.First, m.Other = first.name, f.name
+	m.TooShort = m.TooShort || unknown || max(firstUnit, ownUnit) > readAs
+	m.TooLong = m.TooLong || unknown || min(firstUnit, ownUnit) < readAs
+}

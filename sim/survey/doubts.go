@@ -1,0 +1,134 @@
+package survey
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/sim/internal/searchlog"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// addDoubt records a doubt once, since the files of a rotated log raise the same doubts.
+func (r *Requests) addDoubt(d scenario.Doubt) {
+	if !slices.Contains(r.doubts, d) {
+		r.doubts = append(r.doubts, d)
+	}
+}
+
+func listLoggers(described []string) string { return safetext.List(described, 10) }
+
+// checkChosenLoggers fails if a logger that the user has chosen has no search. A typing mistake would otherwise
+// remove searches from the scenario.
+func checkChosenLoggers(chosen []string, loggers searchlog.LoggerCounts) error {
+	for _, name := range chosen {
+		if loggers[name].Searches > 0 {
+			continue
+		}
+		found := "The log names no loggers"
+		if _, unnamed := loggers[""]; len(loggers) > 1 || (len(loggers) == 1 && !unnamed) {
+			found = "The log has " + listLoggers(slices.Concat(loggers.Describe()))
+		}
+		return fmt.Errorf("--logger %q: no search has this logger. %s. If the logger or the duration is in a column that was not read, "+
+			"pass --field logger=COLUMN or --field duration=COLUMN", name, found)
+	}
+	return nil
+}
+
+// noteLoggers says whose records count as searches, in all files together. That is a doubt unless the user has
+// chosen the loggers.
+func (r *Requests) noteLoggers(loggers searchlog.LoggerCounts, files []logFile) {
+	counted, leftOut := loggers.Describe()
+	text := "the records of these loggers count as searches: " + listLoggers(counted)
+	if leftOut != nil {
+		text += ". These were left out: " + listLoggers(leftOut)
+	}
+
+	switch {
+	case r.options.Loggers != nil:
+		addLine(&r.read, "%s", text)
+	case loggers.InDoubt():
+		d := scenario.Doubt{Text: text + ". To choose the loggers, import again with --logger NAME[,NAME]"}
+		if leftOut != nil {
+			d.TooLittleLoadIf = "the records that were left out are searches"
+		}
+		if len(counted) > 1 {
+			d.TooMuchLoadIf = "a counted logger logs other work"
+		}
+		r.addDoubt(d)
+	default:
+		for _, f := range files {
+			r.noteUnseenLoggers(f.Log)
+		}
+	}
+}
+
+// noteUnseenLoggers is for a plain CSV or JSON log that shows no choice of loggers, but may name them in a column
+// that was not read. Records without a duration hint at that. They still count, because a search that failed or
+// timed out can be logged with exactly the same fields.
+func (r *Requests) noteUnseenLoggers(log *searchlog.Log) {
+	if log.Format != searchlog.CSV && log.Format != searchlog.JSON {
+		return
+	}
+	isTimed := func(s searchlog.Search) bool { return s.Duration >= 0 || s.Takes >= 0 }
+	mayBeOtherRecord := func(s searchlog.Search) bool {
+		return !isTimed(s) && s.Kind == searchlog.Plain && !s.Status429 && !s.Unserved
+	}
+	switch {
+	case slices.ContainsFunc(log.Searches, isTimed) && slices.ContainsFunc(log.Searches, mayBeOtherRecord):
+		r.addDoubt(scenario.Doubt{
+			Text: "the records without a duration count as searches, but they may come from an application's other loggers. " +
+				"To leave them out, import again with --field logger=COLUMN --logger NAME, or remove them from the log",
+			TooMuchLoadIf: "they are not searches",
+		})
+	case log.Loggers[""].Guessed > 0 && log.Unused != nil:
+		addLine(&r.assumed, "the log has only searches. If a column names the loggers of an application, pass --field logger=COLUMN")
+	}
+}
+
+// noteUnits records the doubts about the unit of a log's durations.
+func (r *Requests) noteUnits(log *searchlog.Log) {
+	if d, doubted := doubtAboutUnit(log); doubted {
+		r.addDoubt(d)
+	}
+
+	mixed := log.MixedUnits
+	if mixed.First == "" {
+		return
+	}
+	d := scenario.Doubt{Text: fmt.Sprintf("the durations in %.60q and %.60q were read in the same unit. "+
+		"To settle their units, write each value with its unit, such as 120ms, and import again", mixed.First, mixed.Other)}
+	if mixed.TooShort {
+		d.TooLittleLoadIf = "some durations are in a larger unit"
+	}
+	if mixed.TooLong {
+		d.TooMuchLoadIf = "some durations are in a smaller unit"
+	}
+	r.addDoubt(d)
+}
+
+// doubtAboutUnit returns the doubt about the unit in which all bare numbers of a log were read.
+func doubtAboutUnit(log *searchlog.Log) (d scenario.Doubt, doubted bool) {
+	unit := log.UnclearUnit
+	switch {
+	case unit.Field != "":
+		d.Text = fmt.Sprintf("the unit of %.60q is unclear, and it was read as %s", unit.Field, unit.ReadAs)
+	case log.UnitAssumed:
+		d.Text = "the durations have no unit and are assumed to be milliseconds"
+	default:
+		return d, false
+	}
+	d.Text += ". To settle the unit, import again with --duration-unit s, ms, us or ns"
+
+	if unit.ReadAs == "seconds" {
+		d.TooMuchLoadIf = "the durations are milliseconds"
+		return d, true
+	}
+	if unit.Suspected != searchlog.SmallerUnit {
+		d.TooLittleLoadIf = "the durations are " + searchlog.LargerUnit
+	}
+	if unit.Suspected != searchlog.LargerUnit {
+		d.TooMuchLoadIf = "the durations are " + searchlog.SmallerUnit
+	}
+	return d, true
+}
