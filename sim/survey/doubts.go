@@ -21,12 +21,15 @@ func listLoggers(described []string) string { return safetext.List(described, 10
 // checkChosenLoggers fails if a logger that the user has chosen has no search. A typing mistake would otherwise
 // remove searches from the scenario.
 func checkChosenLoggers(chosen []string, loggers searchlog.LoggerCounts) error {
+	if len(loggers) == 0 { // No record could be a search, which the caller reports.
+		return nil
+	}
 	for _, name := range chosen {
 		if loggers[name].Searches > 0 {
 			continue
 		}
 		found := "The log names no loggers"
-		if _, unnamed := loggers[""]; len(loggers) > 1 || (len(loggers) == 1 && !unnamed) {
+		if _, unnamed := loggers[""]; len(loggers) > 1 || !unnamed {
 			found = "The log has " + listLoggers(slices.Concat(loggers.Describe()))
 		}
 		return fmt.Errorf("--logger %q: no search has this logger. %s. If the logger or the duration is in a column that was not read, "+

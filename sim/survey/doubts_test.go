@@ -117,6 +117,12 @@ func TestChosenLoggerWithoutASearchIsAnError(t *testing.T) {
 	}
 }
 
+func TestEmptyLogIsNotBlamedOnTheChosenLogger(t *testing.T) {
+	o := survey.LogOptions{Options: searchlog.Options{Loggers: []string{"search"}}}
+	_, err := survey.ReadLogs([]string{writeFile(t, "time,logger,took\n")}, o)
+	require.ErrorContains(t, err, "has no searches")
+}
+
 func TestDoubtAboutTheUnitHasItsDirection(t *testing.T) {
 	const tooLittle, tooMuch = `ns\. If the durations are seconds, LITTLE`, `\. If the durations are microseconds or nanoseconds, MUCH$`
 	for _, row := range []struct{ duration, doubt, unit string }{
