@@ -134,17 +134,38 @@ func (s *step) addMiscounts(events *search) {
 // takeEvents removes and returns what the nodes have reported of a search, or returns nil.
 //
 // The items of a multi-search get their names from the node, so the client does not know them. Any item
-// that has ended in the same way will do, since the row sums them all.
+// that has ended in the same way will do, since the row sums them all. It must agree with the response in
+// everything that both tell, or the row would describe half of one item and half of another.
 func (s *step) takeEvents(response *SearchResponse) *search {
-	throttled := isPartOf(response.Outcome, outcome.Metrics.Throttled)
-	for i, one := range s.answered {
-		alike := one.status == response.Status && one.endedThrottled() == throttled
-		if one.name == response.Name || response.Name == "" && alike {
-			s.answered = slices.Delete(s.answered, i, i+1)
-			return one
-		}
+	matches := func(one *search) bool { return one.name == response.Name }
+	if response.Name == "" {
+		want := response.ending()
+		matches = func(one *search) bool { return one.ending() == want }
 	}
-	return nil
+	i := slices.IndexFunc(s.answered, matches)
+	if i < 0 {
+		return nil
+	}
+	one := s.answered[i]
+	s.answered = slices.Delete(s.answered, i, i+1)
+	return one
+}
+
+// searchEnding is what both the response to a search and the events of its nodes tell about it.
+type searchEnding struct {
+	status           int
+	servedWithPermit bool // Only a search that was served reports its permit.
+	throttled        bool // It got a 429 because it, or a part of it, got no permit.
+	sharedBucketFull bool // This was the cause of that 429.
+}
+
+func (r *SearchResponse) ending() searchEnding {
+	return searchEnding{
+		status:           r.Status,
+		servedWithPermit: r.Status == http.StatusOK && r.Permit,
+		throttled:        isPartOf(r.Outcome, outcome.Metrics.Throttled),
+		sharedBucketFull: isPartOf(r.Outcome, outcome.Metrics.SharedLimit),
+	}
 }
 
 func isPartOf(o outcome.Outcome, metric outcome.Metric) bool {

@@ -38,6 +38,7 @@ type admission struct {
 	triedBucket          nodestate.BucketID
 	triedLimit           int
 	holders              []string // one clause for each bucket that was full
+	sharedBucketFull     bool
 	throttled, monitored bool
 	miscounted           string // clause for a 429 that was not counted on the group
 }
@@ -74,6 +75,7 @@ func (a *admission) observe(e *history.Event, h *holders, current *lag) {
 		case wlm.SharedGranted:
 			a.permit = "shared permit"
 		case wlm.SharedFull:
+			a.sharedBucketFull = true
 			a.holders = append(a.holders, h.describe(held, e.Limit, "shared permit"))
 		}
 	case probe.Observed:
@@ -101,10 +103,17 @@ func (a *admission) localBucketWasFull(h *holders) {
 	}
 }
 
-// endedThrottled reports whether the search got a 429 because it, or a part of it, got no permit.
-func (s *search) endedThrottled() bool {
-	isThrottled := func(a *admission) bool { return a.throttled }
-	return s.status == http.StatusTooManyRequests && slices.ContainsFunc(s.admissions, isThrottled)
+func (s *search) ending() searchEnding {
+	ending := searchEnding{status: s.status}
+	switch s.status {
+	case http.StatusOK:
+		ending.servedWithPermit = len(s.admissions) > 0 && s.admissions[0].permit != ""
+	case http.StatusTooManyRequests:
+		if i := slices.IndexFunc(s.admissions, func(a *admission) bool { return a.throttled }); i >= 0 {
+			ending.throttled, ending.sharedBucketFull = true, s.admissions[i].sharedBucketFull
+		}
+	}
+	return ending
 }
 
 // describe adds what the nodes have reported to the result that the client has seen.
