@@ -184,6 +184,7 @@ func TestThePages(t *testing.T) {
 		"folder":  {"run", "scenarios/partition"},
 		"raised":  {"run", file, "--set", "load={}", "--set", "steps=[{at: 1s, search: a, group: g, user: al}, {at: 5s, put_group: g, node_limit: 3}, {at: 9s, search: b, group: g, user: al}, {at: 11s, put_group: g, node_limit: none}]"},
 		"owner":   {"run", file, "--set", "cluster.coordinators=1", "--set", "groups.g={node_limit: 2, shared_limit: 9}", "--set", "load={a: {group: g, burst: 6, from: 2s}}", "--set", "steps=[{at: 1900ms, link: [c1, rest], loss: 1, for: 2s}]"},
+		"forgot":  {"run", "scenarios/3.10/an-owner-that-leaves-forgets-its-permits.yaml"},
 		"loads":   append([]string{"run"}, shippedWithLoads(t)...),
 		"retried": {"run", file, "--set", "load={a: {via: [d1, d2], every: 200ms, for: 6s, retry: {attempts: 3, wait: 10ms, statuses: [0, 503]}}}", "--set", "steps=[{at: 1100ms, leave: d2, for: 3s}, {at: 5s, put_group: g, node_limit: 1}]"},
 		"commas":  {"run", withCommas},

@@ -27,7 +27,7 @@ interface RunMessage {
 
 type BucketPoint = [at: number, value: number];
 
-interface RunBucket { title: string, shared?: boolean, throttled: number, held: BucketPoint[], limit: BucketPoint[] }
+interface RunBucket { title: string, shared?: boolean, throttled: number, held: BucketPoint[], limit: BucketPoint[], with_uncounted?: BucketPoint[] }
 
 /** A fault or an update. Its times are in seconds. */
 interface Change { from: number, to: number, description: string, pending_until?: number }

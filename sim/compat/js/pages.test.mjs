@@ -185,6 +185,13 @@ test('429s of an unavailable owner are not blamed on the node limit', async (t) 
   assert.doesNotMatch(await page.locator('#steps').innerText(), /permits held/);
 });
 
+test('a bucket with permits that no owner counts is shown, although it has throttled nobody', async (t) => {
+  const page = await open(t, 'forgot');
+  await page.locator('#permits').getByText('A red area has the shared permits of running searches').waitFor();
+  const chart = page.locator('#permits figure:visible', { hasText: 'held, but not counted' }).first();
+  assert.match(await chart.innerText(), /0 attempts throttled[^]*counted by an owner/);
+});
+
 test('a run with loads has no columns of zeros, and folds its steps and the buckets without 429s', async (t) => {
   const page = await open(t, 'owner');
   assert.deepEqual(await page.locator('#loads th.num').allInnerTexts(), ['Sent', 'Served', 'Throttled', 'Throttled %', 'Errors', 'Median', 'p95', 'Max']);

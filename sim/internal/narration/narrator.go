@@ -25,13 +25,13 @@ type facts struct {
 	hasCounters bool // The event's group has counters on its node afterwards.
 }
 
-// Lag is a registration lag. It begins when a node publishes a cluster state, and ends when the throttle's listener
-// has made its last change to the counters. If there is no such change, it ends when all listeners have run.
+// Lag is a registration lag. It begins when a node publishes a cluster state, and ends when all its listeners
+// have run, or when it goes down.
 type Lag struct {
-	NewGroups []string // The listener has created the counters of these groups.
 	End       int      // the index of the event that ends it, or the number of events if none does
-
-	changedCounters bool
+	NewGroups []string // The throttle's listener has created the counters of these groups.
+	// CountersCreated is the index of the event that creates the last of those counters. The lag can go on after it.
+	CountersCreated int
 }
 
 // New reads the events, which must be all since the start of the nodes. The caller must not change them afterwards.
@@ -88,15 +88,10 @@ func (n *Narrator) followLag(i int, process *nodestate.Process, open map[*nodest
 		n.facts[i].lag = &Lag{End: len(n.events)}
 		open[process] = n.facts[i].lag
 	case lag == nil:
-	case e.Kind == string(probe.MapWriteEnd):
-		lag.End, lag.changedCounters = i, true
-		if n.facts[i].hasCounters {
-			lag.NewGroups = append(lag.NewGroups, e.Group)
-		}
+	case e.Kind == string(probe.MapWriteEnd) && n.facts[i].hasCounters:
+		lag.NewGroups, lag.CountersCreated = append(lag.NewGroups, e.Group), i
 	case e.Kind == string(probe.ApplierNotified) || e.Kind == history.NodeCrashed || e.Kind == history.NodeStopped:
-		if !lag.changedCounters {
-			lag.End = i
-		}
+		lag.End = i
 		delete(open, process)
 	}
 }

@@ -21,6 +21,9 @@ type Permit struct {
 	Freed bool // The permit was released, or its owner has reclaimed it.
 }
 
+// isUnused reports whether the owner counts a shared permit that no running search has.
+func (p *Permit) isUnused() bool { return p.Outlived || p.Late }
+
 // BucketID identifies a bucket.
 type BucketID struct {
 	Process *Process // nil for a shared bucket, which has the permits of all nodes that own it or have owned it
@@ -182,7 +185,8 @@ func (p *permits) released(coordinator *Process, e *history.Event) (released *Pe
 }
 
 // returned frees a shared permit on its owner. The repetitions of a step have one name, so an earlier one whose
-// release was lost can match too. The newest permit whose search has ended is then the best candidate.
+// release was lost, or whose grant came too late, can match too. The newest permit that no search uses is then the
+// best candidate.
 func (p *permits) returned(owner *Process, e *history.Event) *Permit {
 	b := p.buckets[SharedBucket(e.Bucket)]
 	if b == nil {
@@ -191,7 +195,7 @@ func (p *permits) returned(owner *Process, e *history.Event) *Permit {
 	best := -1
 	for i, one := range b.Permits {
 		matches := one.Search == e.Search && one.Coordinator == e.Detail && one.CountedBy == owner
-		if matches && (best < 0 || one.Outlived || !b.Permits[best].Outlived) {
+		if matches && (best < 0 || one.isUnused() || !b.Permits[best].isUnused()) {
 			best = i
 		}
 	}

@@ -22,8 +22,11 @@ type Bucket struct {
 	Shared bool   `json:"shared,omitempty"`
 	// Throttled counts the attempts for which this was the last bucket that they tried before their 429.
 	Throttled int     `json:"throttled"`
-	Held      []Point `json:"held"`
+	Held      []Point `json:"held"`  // the permits that a node counts
 	Limit     []Point `json:"limit"` // 0 stands for no limit.
+	// WithUncounted adds to Held the permits of running searches that no owner counts any longer. It is 0 while there
+	// are none of those, and nil if there never are.
+	WithUncounted []Point `json:"with_uncounted,omitempty"`
 
 	place      int
 	node       string // "" for a shared bucket
@@ -37,11 +40,20 @@ type Point [2]int64
 
 func pointAt(at time.Duration, value int) Point { return Point{int64(at), int64(value)} }
 
+// withValue appends a point, unless the last one has the same value.
+func withValue(points []Point, at time.Duration, value int) []Point {
+	if len(points) > 0 && points[len(points)-1][1] == int64(value) {
+		return points
+	}
+	return append(points, pointAt(at, value))
+}
+
 // charts collects the values of all buckets in which a search has requested a permit.
 type charts struct {
-	nodes *nodestate.Tracker
-	all   []*Bucket
-	byKey map[bucketKey]*Bucket
+	nodes     *nodestate.Tracker
+	uncounted *uncountedPermits
+	all       []*Bucket
+	byKey     map[bucketKey]*Bucket
 	// byNode has each node's own buckets by group, and the shared ones under "".
 	byNode map[string]map[string]*groupCharts
 }
@@ -59,22 +71,48 @@ type groupCharts struct {
 	askers  map[string]bool // the nodes whose searches have requested their permits
 }
 
-func newCharts(nodes *nodestate.Tracker) *charts {
-	return &charts{nodes: nodes, all: []*Bucket{}, byKey: map[bucketKey]*Bucket{}, byNode: map[string]map[string]*groupCharts{}}
+func newCharts(nodes *nodestate.Tracker, uncounted *uncountedPermits) *charts {
+	return &charts{
+		nodes: nodes, uncounted: uncounted,
+		all: []*Bucket{}, byKey: map[bucketKey]*Bucket{}, byNode: map[string]map[string]*groupCharts{},
+	}
 }
 
-// observe reads an event that the tracker has just observed. Its client and its admission may be nil.
-func (cs *charts) observe(e *history.Event, effect nodestate.Effect, c *Client, a *narration.Admission) {
-	for _, id := range effect.Buckets {
+// followPermits records the numbers of permits that event i has changed. changed has the buckets in which a node
+// now counts another number.
+func (cs *charts) followPermits(i int, at time.Duration, changed []nodestate.BucketID) {
+	for _, id := range changed {
 		key := bucketKey{hash: id.Hash}
 		if id.Process != nil {
 			key.node = id.Process.Node
 		}
 		if b := cs.byKey[key]; b != nil {
-			b.Held = append(b.Held, pointAt(e.At, len(cs.nodes.Permits(id))))
+			b.Held = append(b.Held, pointAt(at, len(cs.nodes.Permits(id))))
+		}
+		if id.Process == nil {
+			cs.followUncounted(id.Hash, at)
 		}
 	}
+	for _, h := range cs.uncounted.changedBy(i) {
+		cs.followUncounted(h.bucket, at)
+	}
+}
 
+// followUncounted records the current value of a shared bucket's WithUncounted.
+func (cs *charts) followUncounted(hash uint64, at time.Duration) {
+	b := cs.byKey[bucketKey{hash: hash}]
+	if b == nil {
+		return
+	}
+	if uncounted := cs.uncounted.byBucket[hash]; uncounted > 0 {
+		b.WithUncounted = withValue(b.WithUncounted, at, uncounted+len(cs.nodes.Permits(nodestate.SharedBucket(hash))))
+	} else if b.WithUncounted != nil {
+		b.WithUncounted = withValue(b.WithUncounted, at, 0)
+	}
+}
+
+// observe reads an event that the tracker has just observed. Its client and its admission may be nil.
+func (cs *charts) observe(e *history.Event, c *Client, a *narration.Admission) {
 	switch step := probe.Step(e.Kind); {
 	case step == probe.ApplierPublished:
 		cs.followLimits(e, e.Node)
@@ -150,11 +188,7 @@ func (cs *charts) followLimits(published *history.Event, node string) {
 	}
 }
 
-func (b *Bucket) setLimit(at time.Duration, limit int) {
-	if len(b.Limit) == 0 || b.Limit[len(b.Limit)-1][1] != int64(limit) {
-		b.Limit = append(b.Limit, pointAt(at, limit))
-	}
-}
+func (b *Bucket) setLimit(at time.Duration, limit int) { b.Limit = withValue(b.Limit, at, limit) }
 
 // finish gives the buckets their titles, and returns them. A title names the group of a user or role who has
 // buckets in several.

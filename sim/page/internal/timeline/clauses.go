@@ -24,6 +24,14 @@ type clause struct {
 
 func (b *run) clause(i int) clause {
 	e := &b.events[i]
+	if permits := b.uncounted.describeDropped(i); permits != "" {
+		words := "reclaims " + permits
+		if e.Kind != string(probe.SharedReturn) { // The owner goes down.
+			words = b.narrator.Words(i) + ", and so forgets " + permits
+		}
+		return clause{words: words, interest: wrongDecision, wrong: true}
+	}
+
 	switch e.Kind {
 	case history.Message, history.MessageLost, string(probe.DataNodeAnswer), string(probe.Merged), string(probe.AcquireBegin),
 		string(probe.AcquireLook), string(probe.ApplierReceived), string(probe.ApplierNotified):
@@ -77,7 +85,7 @@ func (b *run) publication(i int) string {
 		return ""
 	}
 	words += b.commits.describeDelay(&b.events[i])
-	if lag := b.narrator.Lag(i); lag.NewGroups != nil && b.lasts(i, lag.End) {
+	if lag := b.narrator.Lag(i); lag.NewGroups != nil && b.lasts(i, lag.CountersCreated) {
 		words += "; searches can now see " + describeNewGroups(lag.NewGroups)
 	}
 	return words
@@ -149,10 +157,8 @@ func (b *run) rejection(i int, a *narration.Admission) string {
 		return b.narrator.Words(i)
 	case a.OwnerReply == "":
 		return "is throttled"
-	case a.OwnerReply == wlm.SharedFull && a.SharedLimit == 1:
-		return "is throttled: the shared bucket is full, since its only permit is held"
-	case a.OwnerReply == wlm.SharedFull:
-		return "is throttled: all " + safetext.Thousands(a.SharedLimit) + " shared permits are held"
+	case a.OwnerReply == wlm.SharedFull: // More permits than the limit are held if that was lowered.
+		return "is throttled: the shared bucket is full, with a limit of " + safetext.Thousands(a.SharedLimit)
 	case a.OwnerReply == wlm.SharedNotOwner:
 		return "is throttled: the node that it asked does not own the shared bucket"
 	}

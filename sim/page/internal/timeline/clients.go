@@ -51,13 +51,16 @@ type Client struct {
 	activity  activity // after the last event that has been put into a row
 }
 
+// nestedSuffix follows the name of a nested search in a row.
+const nestedSuffix = " (nested search)"
+
 // label returns what a row calls the client.
 func (c *Client) label() string {
 	switch {
 	case c.name == "":
 		return "client of " + c.Node
 	case c.nested:
-		return c.name + " (nested search)"
+		return c.name + nestedSuffix
 	case c.User != "":
 		return c.name + " (" + c.User + ")"
 	}

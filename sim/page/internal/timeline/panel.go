@@ -51,7 +51,8 @@ type Holders struct {
 
 // panels follows the nodes through all events, and describes them on request.
 type panels struct {
-	nodes *nodestate.Tracker
+	nodes     *nodestate.Tracker
+	uncounted *uncountedPermits
 	// by says what each bucket counts the permits of, such as "username". A holder stays in its bucket when
 	// the group's setting changes.
 	by map[uint64]cluster.Attribute
@@ -59,15 +60,18 @@ type panels struct {
 	firstState string
 }
 
-func newPanels(limits nodestate.RecordedLimits, firstState string) *panels {
-	return &panels{nodes: nodestate.New(limits), by: map[uint64]cluster.Attribute{}, firstState: firstState}
+func newPanels(limits nodestate.RecordedLimits, uncounted *uncountedPermits, firstState string) *panels {
+	return &panels{nodes: nodestate.New(limits), uncounted: uncounted, by: map[uint64]cluster.Attribute{}, firstState: firstState}
 }
 
-func (p *panels) observe(e *history.Event) nodestate.Effect {
+// observe reads event i.
+func (p *panels) observe(i int, e *history.Event) nodestate.Effect {
 	if e.Kind == string(probe.AcquireBegin) || e.Kind == string(probe.SharedAsk) {
 		p.by[e.Bucket] = cluster.Attribute(e.Detail)
 	}
-	return p.nodes.Observe(e)
+	effect := p.nodes.Observe(e)
+	p.uncounted.advance(i, p.nodes.Now())
+	return effect
 }
 
 // focus says what a panel must point out.
@@ -105,8 +109,13 @@ func (p *panels) group(process *nodestate.Process, name string, f focus) Group {
 
 	limit, known := p.nodes.Limit(process, name)
 	all, count, changed := p.nodes.Buckets(process, name)
+	uncounted := p.uncountedHolders(name, f.since)
 	if count == 0 {
-		g.Buckets = []Holders{{Changed: changed > f.since, Limit: describeLimits(limit, known)}}
+		only := Holders{Changed: changed > f.since || uncounted.Changed, Limit: describeLimits(limit, known)}
+		if uncounted.Names != nil {
+			only.Names, only.More, only.Limit = uncounted.Names, uncounted.More, uncounted.Limit+"; "+only.Limit
+		}
+		g.Buckets = []Holders{only}
 		return g
 	}
 
@@ -127,8 +136,22 @@ func (p *panels) group(process *nodestate.Process, name string, f focus) Group {
 		h.Limit = describeLimitOf(b, p.by[b.Hash], limit, known)
 		g.Buckets = append(g.Buckets, h)
 	}
+	if uncounted.Names != nil {
+		g.Buckets = append(g.Buckets, uncounted)
+	}
 	g.MoreBuckets = count - len(listed)
 	return g
+}
+
+// uncountedHolders returns the running searches of a group whose shared permits no owner counts any longer.
+func (p *panels) uncountedHolders(group string, since nodestate.Moment) Holders {
+	holds := p.uncounted.byGroup[group]
+	named := min(len(holds), maxListed)
+	h := Holders{More: len(holds) - named, Changed: p.uncounted.changed[group] > since, Limit: "no longer counted by any owner"}
+	for _, hold := range holds[:named] {
+		h.Names = append(h.Names, hold.search)
+	}
+	return h
 }
 
 func holdersOf(b *nodestate.Bucket, since nodestate.Moment) Holders {

@@ -59,12 +59,13 @@ const (
 // run has what is known of a run's events. Each of its stages reads all of them, because what a row says can
 // depend on later events.
 type run struct {
-	result   *result.Result
-	events   []history.Event
-	narrator *narration.Narrator
-	clients  *clients
-	commits  *commits
-	releases *releases
+	result    *result.Result
+	events    []history.Event
+	narrator  *narration.Narrator
+	clients   *clients
+	commits   *commits
+	releases  *releases
+	uncounted *uncountedPermits
 }
 
 // OfRun returns the timeline of a run. It changes the events.
@@ -76,6 +77,7 @@ func OfRun(r *result.Result, events []history.Event) *Run {
 	b.clients = findClients(r, events, narrator)
 	b.commits = findCommits(r, events, narrator)
 	b.releases = findReleases(events, narrator)
+	b.uncounted = findUncountedPermits(events, narrator)
 
 	timeline := &Run{Clients: b.clients.all, Messages: b.messages()}
 	timeline.Rows = b.rows()
@@ -161,7 +163,7 @@ func (b *run) actorOf(i int) actor {
 	switch {
 	case c == nil:
 		return actor{node: e.Node}
-	case e.Kind == string(probe.SharedReturn) && !b.releases.isOwnBucket(i):
+	case e.Kind == string(probe.SharedReturn) && (!b.releases.isOwnBucket(i) || b.uncounted.dropped[i] != nil):
 		return actor{c.place, e.Node}
 	}
 	return actor{client: c.place}
@@ -220,6 +222,9 @@ func (b *run) add(row *RunRow, i int, said clause) {
 	if e.Kind == string(probe.Counted) {
 		row.addGroup(e.Detail)
 	}
+	for _, h := range b.uncounted.dropped[i] {
+		row.addGroup(h.group)
+	}
 	if lag := b.narrator.Lag(i); lag != nil {
 		for _, group := range lag.NewGroups {
 			row.addGroup(group)
@@ -239,18 +244,19 @@ func (r *RunRow) addGroup(group string) {
 // addPanels gives each row the state of its node. It follows the nodes anyway, so it also returns the charts
 // of the buckets.
 func (b *run) addPanels(rows []*RunRow) []*Bucket {
-	panels := newPanels(nodestate.LimitsOfRun(b.result), "an empty state")
-	charts := newCharts(panels.nodes)
+	panels := newPanels(nodestate.LimitsOfRun(b.result), b.uncounted, "an empty state")
+	charts := newCharts(panels.nodes, b.uncounted)
 	limits := newLimitChanges(b.result)
 	lagEnds := map[string]int{} // by node: the event that ends its latest lag, if that is a lasting one
 	for i := range b.events {
 		e := &b.events[i]
 		before := panels.nodes.Process(e.Node).Version
-		effect := panels.observe(e)
+		effect := panels.observe(i, e)
 		if effect.Posthumous {
 			continue
 		}
-		charts.observe(e, effect, b.clients.of[i], b.narrator.Admission(i))
+		charts.followPermits(i, e.At, effect.Buckets)
+		charts.observe(e, b.clients.of[i], b.narrator.Admission(i))
 		if lag := b.narrator.Lag(i); lag != nil && b.lasts(i, lag.End) {
 			lagEnds[e.Node] = lag.End
 		}
@@ -281,8 +287,10 @@ func (b *run) addPanels(rows []*RunRow) []*Bucket {
 	return charts.finish()
 }
 
+func (b *run) lasts(from, until int) bool { return lasts(b.events, from, until) }
+
 // lasts reports whether time passes between two events. Less than a millisecond does not count, since in a live
 // run every step takes some time. until may be the number of events.
-func (b *run) lasts(from, until int) bool {
-	return b.events[min(until, len(b.events)-1)].At-b.events[from].At >= time.Millisecond
+func lasts(events []history.Event, from, until int) bool {
+	return events[min(until, len(events)-1)].At-events[from].At >= time.Millisecond
 }

@@ -37,7 +37,8 @@ type ScheduleRow struct {
 	Trace     []string `json:"trace"`               // its events, as the terminal prints them
 
 	thread      string
-	first, last int // indexes of its events
+	nested      string // the nested search that the thread runs in this row, or ""
+	first, last int    // indexes of its events
 }
 
 // OfExploration returns the timeline of each schedule whose steps a result has, by the text of the schedule.
@@ -108,8 +109,10 @@ func (s *schedule) rows() []*ScheduleRow {
 		step := &s.steps[i]
 		isMessage := step.Kind == history.Message
 		sameMove := row != nil && row.thread == threadOf(step) && (isMessage || row.Number == uint64(step.Number))
-		if !sameMove && (isMessage || wordsOf(step) != "") {
-			row = &ScheduleRow{Row: Row{Number: uint64(step.Number)}, thread: threadOf(step), Lane: s.lanes.of(step), first: i}
+		nested := narration.NestedSearchOf(step)
+		continues := sameMove && (row.nested == nested || step.Kind == result.Preempted)
+		if !continues && (isMessage || wordsOf(step) != "") {
+			row = &ScheduleRow{Row: Row{Number: uint64(step.Number)}, thread: threadOf(step), nested: nested, Lane: s.lanes.of(step), first: i}
 			rows = append(rows, row)
 		}
 		if row != nil {
@@ -123,7 +126,7 @@ func wordsOf(step *result.Step) string {
 	if step.Kind == result.Preempted {
 		return "is " + step.Text
 	}
-	return step.Words
+	return narration.WordsOf(step)
 }
 
 func (s *schedule) addWords(rows []*ScheduleRow) {
@@ -143,8 +146,10 @@ func (s *schedule) addWords(rows []*ScheduleRow) {
 				clauses = append(clauses, wordsOf(step))
 				row.Response = cmp.Or(responseOf(&s.events[i]), row.Response)
 				row.activity = activities[row.thread]
-				row.activity.observe(&s.events[i])
-				activities[row.thread] = row.activity
+				if row.nested == "" { // The lane shows the permit of the thread's own search.
+					row.activity.observe(&s.events[i])
+					activities[row.thread] = row.activity
+				}
 			}
 		}
 		if channels != nil {
@@ -152,7 +157,9 @@ func (s *schedule) addWords(rows []*ScheduleRow) {
 			continue
 		}
 		row.Name, row.Text = row.thread, sentence(clauses)
-		if !s.lanes.singleNode && strings.HasSuffix(row.thread, applierSuffix) {
+		if row.nested != "" {
+			row.Name = row.nested + nestedSuffix
+		} else if !s.lanes.singleNode && strings.HasSuffix(row.thread, applierSuffix) {
 			row.Name = row.Lane
 		}
 	}
@@ -223,29 +230,29 @@ func (s *schedule) shade(rows []*ScheduleRow, lag *narration.Lag) {
 		case lag.NewGroups != nil && s.knowsStart():
 			row.LagNote = "searches can see " + describeNewGroups(lag.NewGroups)
 		default:
-			row.LagNote = "searches read the new state, but its listeners have not run yet"
+			row.LagNote = "searches read the new state, but its listeners have not finished"
 		}
 	}
 }
 
 func (s *schedule) addPanels(rows []*ScheduleRow) {
-	panels := newPanels(s.recordedLimits(), "the initial state")
+	panels := newPanels(s.recordedLimits(), findUncountedPermits(s.events, s.narrator), "the initial state")
 	groups := s.shownGroups()
 	if !s.knowsStart() {
 		groups = nil
 		for _, node := range s.lanes.nodes {
-			panels.observe(&history.Event{Kind: string(probe.ApplierPublished), Node: node})
+			panels.nodes.Observe(&history.Event{Kind: string(probe.ApplierPublished), Node: node})
 		}
 	}
 
 	next := 0
 	for _, row := range rows {
 		for ; next < row.first; next++ {
-			panels.observe(&s.events[next])
+			panels.observe(next, &s.events[next])
 		}
 		f := focus{since: panels.nodes.Now()}
 		for ; next <= row.last; next++ {
-			panels.observe(&s.events[next])
+			panels.observe(next, &s.events[next])
 		}
 		for _, node := range s.lanes.nodes {
 			row.Panel = append(row.Panel, panels.node(node, groups[node], f))

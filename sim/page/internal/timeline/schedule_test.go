@@ -92,3 +92,49 @@ explore:
 	requireLines(t, describeSchedule(r), []string{`^d1 publishes state v1`, `^d1 crashes \| d1 is down`}, `^d1 (creates|finishes)`)
 	require.Regexp(t, `└ d1 +d1 crashes`, report.Steps(r))
 }
+
+func TestScheduleShowsNoResponseBeforeItIsSent(t *testing.T) {
+	if !exact.Enabled {
+		t.Skip("the schedule of a cluster fits only the deterministic build")
+	}
+	r := replay(t, `cluster: {managers: 1, data: 1, indices: {logs: {takes: 0s}}}
+explore:
+  actors:
+    client: [{search: one, via: m1}]
+    fault: [{crash: d1}]
+  observe: {status: one.status}
+`, "", "client×2 m1>d1.gossip client fault")
+	requireTrueWords := func() {
+		want := []string{`has run on d1, which is about to respond`, `d1 crashes`, `gets 503`}
+		requireLines(t, describeSchedule(r), want, `gets a response`)
+		requireLines(t, []string{report.Steps(r)}, want, `gets a response`)
+	}
+	requireTrueWords()
+
+	// Earlier releases have stored these words.
+	steps := r.Exploration.Outcomes[0].Steps
+	steps[slices.IndexFunc(steps, func(s result.Step) bool { return s.Kind == string(probe.DataNodeAnswer) })].Words = "gets a response from d1"
+	requireTrueWords()
+}
+
+func TestScheduleTellsANestedSearchFromItsParent(t *testing.T) {
+	r := replay(t, `cluster: {indices: {terms: {}}}
+groups: {g: {node_limit: 2}}
+explore:
+  node: m1
+  actors:
+    outer: [{search: outer, group: g, lookups: [terms]}]
+`, "reviewed", "outer")
+	requireLines(t, describeSchedule(r), []string{
+		`^outer acquires permit 1 of 2`, `^outer/1 \(nested search\) acquires permit 2 of 2`,
+		`^outer/1 \(nested search\) .*releases its permit .*\[outer\] limit 2$`, `^outer .*releases its permit.*\[\] limit 2$`,
+	}, `^outer acquires permit 2`)
+	requireLines(t, []string{report.Steps(r)}, []string{
+		`● +acquires permit 1 of 2`, `● +nested search "outer/1": acquires permit 2 of 2`,
+		`● +nested search "outer/1": .*releases its permit`, `● +releases its permit`,
+	}, `● +acquires permit 2`)
+
+	for _, row := range timeline.OfExploration(r)[r.Exploration.Outcomes[0].Schedule].Rows {
+		require.Equal(t, slices.Contains(row.Panel[0].Groups[0].Buckets[0].Names, "outer"), row.Holds, "step %d", row.Number)
+	}
+}

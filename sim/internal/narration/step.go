@@ -1,0 +1,28 @@
+package narration
+
+import (
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// WordsOf returns the words of a schedule's step. A result of an earlier release says that a search gets a
+// response where the data node has yet to send it, so those words are replaced.
+func WordsOf(step *result.Step) string {
+	if step.Kind == string(probe.DataNodeAnswer) && step.Words != "" {
+		return (&history.Event{Kind: step.Kind, Node: step.Node}).Words()
+	}
+	return step.Words
+}
+
+// NestedSearchOf returns the name of the nested search that a schedule's step belongs to, or "". A nested search
+// runs on the thread of its parent, so the step's thread does not tell the two apart.
+func NestedSearchOf(step *result.Step) string {
+	// In a proposal, and in the events of a client, the field Search can have the ID of another kind of request.
+	kind := probe.Step(step.Kind)
+	isOfSearch := kind.About() != "" && kind != probe.ClusterProposed
+	if parent := ParentOf(step.Search); isOfSearch && parent != "" && step.Search[len(parent)] == '/' {
+		return step.Search
+	}
+	return ""
+}
