@@ -51,6 +51,38 @@ func TestPassSaysInOneLineWhatWasSearched(t *testing.T) {
 	}
 }
 
+func TestOnlyAPassLeavesItsTermsToTheHelp(t *testing.T) {
+	const pointer = "run: wlmsim help explore"
+	definitions := []string{"A schedule is one order", `"required" marks`, "To explore timeouts", "A schedule lists", `"m1>d1.gossip" or`, `"not applied" means`, "imitates"}
+	for _, row := range []struct {
+		name    string
+		verdict check.Verdict
+		verbose bool
+		defines bool
+	}{
+		{"a pass", check.Passed, false, false},
+		{"a verbose pass", check.Passed, true, true},
+		{"a failure", check.Failed, false, true},
+		{"an inconclusive exploration", check.Inconclusive, false, true},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			r := &result.Result{File: "a.yaml", Profile: "reviewed", Verdict: row.verdict}
+			r.Exploration = &result.Exploration{Schedules: 9, Drawn: true, Stall: "300ms", Outcomes: []result.Outcome{
+				{Observed: result.Observed{{Name: "a", Value: 429}}, Schedules: 9, Schedule: "a m1>d1.gossip", Required: true},
+			}}
+			r.Exploration.Searches = []result.ExploredSearch{{Name: "a", Met: []result.Met{{NotApplied: true}}}}
+			leak := check.Result{Name: "permits_bounded", Verdict: check.ExpectedFailure, KnownBugs: check.ListOf("a leak")}
+			r.Checks = []result.Check{{Result: leak, Schedule: "a m1>d1.gossip"}}
+
+			text := explorationReport(t, "text", r, report.Options{Verbose: row.verbose})
+			for _, definition := range definitions {
+				require.Equal(t, row.defines, strings.Contains(text, definition), "%s in:\n%s", definition, text)
+			}
+			require.Equal(t, !row.defines, strings.Contains(text, pointer), text)
+		})
+	}
+}
+
 func TestOnlyTheFirstFailureIsShownStepByStep(t *testing.T) {
 	r := sampleExplorations()[0]
 	r.Exploration.Outcomes[1].Forbidden = true

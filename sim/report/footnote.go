@@ -19,6 +19,7 @@ const (
 	aboutOutcomes footnote = "A schedule is one order in which the threads take their steps. " +
 		"A preemption stops a thread that could continue, and runs another. " +
 		"The table says how many schedules ended with each outcome, and the fewest preemptions that led to it."
+	aboutHelp       footnote = "To learn what schedules and preemptions are, run: wlmsim help explore"
 	aboutRequired   footnote = `"required" marks an outcome that satisfies a "sometimes" check of the file.`
 	aboutNamedSteps footnote = "A named step is a marked point in the node's code, such as wlm.acquired."
 	aboutNoTimeouts footnote = `"timeouts not explored" means that no response was delayed until a timeout fired.`
@@ -37,13 +38,16 @@ const (
 		"The tables count each search once, by its final result."
 )
 
-// explainProfiles explains those of the results' profiles whose names do not say which code they model.
-func (p *printer) explainProfiles(results []*result.Result) {
+// explainTerms writes the last footnotes of a report. They explain those of the results' profiles whose names do not
+// say which code they model, and point to the help for the terms of an exploration that has passed.
+func (p *printer) explainTerms(results []*result.Result) {
 	for _, r := range results {
-		switch r.Profile {
-		case wlm.ProfileSubmitted:
+		switch {
+		case p.leavesTermsToHelp(r):
+			p.explain(aboutHelp)
+		case r.Profile == wlm.ProfileSubmitted:
 			p.explain(`Profile "submitted" imitates the pull request that adds throttling to OpenSearch, as it was before code review.`)
-		case wlm.ProfileReviewed:
+		case r.Profile == wlm.ProfileReviewed:
 			p.explain(`Profile "reviewed" imitates the pull request that adds throttling to OpenSearch, as it was after code review.`)
 		}
 	}
