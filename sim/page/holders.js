@@ -20,7 +20,7 @@ function fullBuckets(r) {
   const tables = h('div', {id: 'holders'}, causeTable(bySize.slice(0, openCauses)),
     smaller.length > 0 && h('details', {}, h('summary', {}, `${many(smaller.length, 'more cause')}, with ${number(sum429s(smaller))} of the 429s`), causeTable(smaller)));
   return [h('h2', {}, 'Causes of 429s'), tables,
-    ...hasUnseen ? [h('p', {class: 'soft'}, 'These counts include 429s that were retried or that no client saw.')] : []];
+    ...hasUnseen ? [h('p', {class: 'soft'}, 'These counts include 429s that led to a backoff, or that no client saw.')] : []];
 }
 
 /**
