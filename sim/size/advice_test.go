@@ -70,8 +70,12 @@ func TestAnswerClaimsOnlyWhatWasSized(t *testing.T) {
 			[]string{"much too high", "a single busy user. ", "receives all searches", `omit "by"`}, nil,
 		},
 		{
+			"the file rules that node out", strings.Replace(sameUsers, "300ms}", "300ms, via: [c2, c3]}", 1), []string{shop}, "5",
+			[]string{`a single coordinating node for load "web"`}, []string{"receives all searches"},
+		},
+		{
 			"the limit still restrains a noisy user", noisyUser, []string{web}, "7",
-			[]string{`assumes a single busy user for load "web"`, "--set=groups.shop.by=group", "searches that your goal leaves out"},
+			[]string{`assumes a single busy user for load "web"`, "--set=groups.shop.by=group", "it counts all searches of a group"},
 			[]string{`omit "by"`, "should grow"},
 		},
 		{
@@ -81,7 +85,11 @@ func TestAnswerClaimsOnlyWhatWasSized(t *testing.T) {
 		},
 		{
 			"the worst case lacks the goal's user", noisyUser, []string{"user-2.throttled < 2%"}, "1",
-			nil, []string{"probably", "no value tried", "too high"},
+			[]string{"only if the users are as evenly active as in the file"}, []string{"probably", "no value tried", "too high"},
+		},
+		{
+			"the worst case still applies to the other goals", noisyUser, []string{web, "user-2.throttled < 10%"}, "7",
+			[]string{`assumes a single busy user for load "web"`, "as evenly active"}, []string{"probably"},
 		},
 		{
 			"no limit is enough in the worst case", protectedUsers, []string{"web.p95 < 150ms", web}, "1",
@@ -89,7 +97,7 @@ func TestAnswerClaimsOnlyWhatWasSized(t *testing.T) {
 		},
 		{
 			"clients retry", retryingPanels, []string{shop}, "3",
-			[]string{"only if its last attempt gets a 429", "It also counts first attempts"}, []string{"should grow"},
+			[]string{"only if its last attempt gets a 429", "it counts first attempts"}, []string{"should grow"},
 		},
 		{
 			"clients retry only a 503", strings.Replace(retryingPanels, "attempts: 4", "attempts: 4, statuses: [503]", 1), []string{shop}, "12",
@@ -244,7 +252,7 @@ func TestNextStepLeadsToPollsOnlyIfTheyCanHelp(t *testing.T) {
 	}{
 		{"an inexact log", polls, nil},
 		{"one 429", polls, []string{fmt.Sprintf(imported, 1)}},
-		{"many 429s", monitorFirst, []string{fmt.Sprintf(imported, 27)}},
+		{"many 429s", "if a group's limit caused the 429s, first put that group in monitor mode.* --poll$", []string{fmt.Sprintf(imported, 27)}},
 		{"the cluster throttled many", monitorFirst, []string{"imported.throttled_share={logs: 0.2}"}},
 		{"the cluster throttled few", polls, []string{"imported.throttled_share={logs: 0.001}"}},
 		{"another group throttled", polls, []string{"imported.throttled_share={shop: 0.2}"}},
@@ -256,5 +264,17 @@ func TestNextStepLeadsToPollsOnlyIfTheyCanHelp(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			require.Regexp(t, row.want, answer(t, path, goal(fewThrottled, row.set...)).Sizing.Answer[1])
 		})
+	}
+}
+
+func TestRuleFromCountersMatchesNoOtherSeries(t *testing.T) {
+	const file = `
+imported: {users_assumed: true}
+cluster: {indices: {app-2027.01.03: {}, %s: {}}}
+groups: {app: {node_limit: none}}
+load: {app: {group: app, index: app-2027.01.03, burst: 1}}`
+	for other, want := range map[string]string{"shop": "app-*", "app-audit": "app-2*", "app-2fa": "app-2027.01.03"} {
+		rule := answer(t, writeFile(t, fmt.Sprintf(file, other)), goal("app.throttled < 2%")).Sizing.Requests[3]
+		require.Contains(t, string(rule.Body), `"index_pattern":["`+want+`"]`)
 	}
 }

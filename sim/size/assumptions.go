@@ -79,12 +79,18 @@ func (q *Question) nodesUp(f *scenario.File) []string {
 }
 
 // namedCoordinator returns a node to which the file sends all searches of a sized load, or "" if there is none.
-// That node is the worst choice for the other loads. The node of a load with guessed users comes first, because
-// such a load shares its buckets with the other loads of that kind.
+// That node is the worst choice for the other loads, unless the file says that they do not use it. The node of a
+// load with guessed users comes first, because such a load shares its buckets with the other loads of that kind.
 func (q *Question) namedCoordinator() (node string) {
 	nodes := q.nodesUp(q.file.Filled())
 	for _, l := range q.file.Load {
 		if !slices.Contains(nodes, l.Via.Word) || !q.sizesLoad(l.Name) {
+			continue
+		}
+		avoidsNode := func(other scenario.Load) bool {
+			return listsOnlyOtherNodes(other.Via, l.Via.Word) && q.assumesNodes(other)
+		}
+		if slices.ContainsFunc(q.file.Load, avoidsNode) {
 			continue
 		}
 		if q.assumesUsers(l) {
@@ -93,6 +99,11 @@ func (q *Question) namedCoordinator() (node string) {
 		node = cmp.Or(node, l.Via.Word)
 	}
 	return node
+}
+
+func listsOnlyOtherNodes(via scenario.Via, node string) bool {
+	listsNodes := len(via.Nodes)+len(via.Weights) > 0
+	return listsNodes && !slices.Contains(via.Nodes, node) && via.Weights[node] == 0
 }
 
 // describeSingleUser returns the phrase for the assumption that one user sends all searches of the named loads.

@@ -69,7 +69,7 @@ func forGeneratedCases(t *testing.T, quick, full int, check func(t *testing.T, r
 	}
 	for pattern, count := range checked {
 		t.Logf("%4d times: %s", count, pattern)
-		if ran >= full {
+		if ran >= full && !testenv.Unseeded() {
 			require.Positive(t, count, "no answer claimed %q, so the generator needs more variety", pattern)
 		}
 	}

@@ -103,13 +103,17 @@ func TestPollsOfAThrottlingGroupLeadToMonitorMode(t *testing.T) {
 		require.Contains(t, reportOf(counters), `so first put group "shop" in monitor mode`)
 		require.Contains(t, reportOf(counters), `cannot size the per-role limit of group "reports"`)
 		path := writeFile(t, string(counters.Text()))
-		require.Regexp(t, monitorFirst, answer(t, path, shop).Sizing.Answer[1])
+		fromCounters := answer(t, path, shop).Sizing
+		require.Contains(t, fromCounters.Answer[0], "may be higher")
+		require.Regexp(t, monitorFirst, fromCounters.Answer[1])
 		require.Regexp(t, "^Next, get better data", answer(t, path, goal("wiki.throttled < 2%")).Sizing.Answer[1])
 
 		path, printed := poll(t, c)
 		require.Regexp(t, `^polls show no roles, so they cannot size the per-role limit of group "reports"`, printed)
 		require.Regexp(t, `(?s)missed a further \d+ that a limit throttled.*Put group "shop" in monitor mode, and poll again`, printed)
 		require.NotRegexp(t, "100%|retries", printed)
+		_, err := size.Read(path, goal("reports.throttled < 2%"))
+		require.ErrorContains(t, err, "import a log that names them")
 		blind := answer(t, path, shop).Sizing
 		require.Regexp(t, monitorFirst, blind.Answer[1])
 		require.Regexp(t, `polls cannot see throttled searches, and .* throttled [4-6]\d% of the searches\. .* far too low\.$`, blind.Answer[2])

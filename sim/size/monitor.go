@@ -27,9 +27,9 @@ func (e *explanation) describeMonitoring() (all sentences) {
 // describeWouldThrottle says how the statistic total_would_throttle of a goal's groups compares with the goal. That
 // statistic counts every first attempt of every search in a group, so it can exceed a goal that is met.
 func (e *explanation) describeWouldThrottle(g goal, groups []string) string {
-	growth := "Summed over all nodes, total_would_throttle"
+	growth, where := "Summed over all nodes, total_would_throttle", fmt.Sprintf("group %q", groups[0])
 	if len(groups) > 1 {
-		growth = "Summed over all nodes and these groups, total_would_throttle"
+		growth, where = "Summed over all nodes and these groups, total_would_throttle", "these groups"
 	}
 
 	var alsoCounted []string
@@ -38,13 +38,13 @@ func (e *explanation) describeWouldThrottle(g goal, groups []string) string {
 	}
 	isOutsideGoal := func(s sender) bool { return slices.Contains(groups, s.group) && !g.selects(s.origin) }
 	if g.period.isSet() || slices.ContainsFunc(e.q.count.senders, isOutsideGoal) {
-		alsoCounted = append(alsoCounted, "the group's searches that your goal leaves out")
+		alsoCounted = append(alsoCounted, "all searches of a group")
 	}
 	if alsoCounted == nil {
 		return fmt.Sprintf("%s should grow by %s of %s.", growth, g.describeBound(), g.describeSearches())
 	}
-	return fmt.Sprintf("%s can grow by far more than %s of the group's searches, even if your goal is met. It also counts %s.",
-		growth, g.boundText, joinWords(alsoCounted, "and"))
+	return fmt.Sprintf("%s can grow by far more than %s of the searches in %s, even if your goal is met. Unlike your goal, it counts %s.",
+		growth, g.boundText, where, joinWords(alsoCounted, "and"))
 }
 
 // limitedGroupsOf returns the names of the groups that get a recommended limit and have searches of a goal.

@@ -31,6 +31,10 @@ func (e *explanation) nextStep(hasRequests bool) string {
 	switch {
 	case polled && q.throttlesTooManyForPolls():
 		return "Next, " + monitorMode + ", so that polls can see all searches. Then poll again: " + poll
+	case pollsWouldHelp && q.throttlesTooManyForPolls() && !q.sizedGroupThrottled():
+		// A log does not tell whose limit caused its 429s, and the file's groups may be made up.
+		return "Next, get better data. Polls cannot see throttled searches, so if a group's limit caused the 429s, " +
+			"first put that group in monitor mode. Then run: " + poll
 	case pollsWouldHelp && q.throttlesTooManyForPolls():
 		return "Next, " + monitorMode + ", because polls cannot see throttled searches. Then get better data: " + poll
 	case pollsWouldHelp:
@@ -63,6 +67,12 @@ func (q *Question) pollsCanSize() bool {
 		return q.sizesGroup(g.Name) && (g.By == cluster.ByRole || byPrincipal || onlyByHeader)
 	}
 	return !q.goals.any(needsLog) && !slices.ContainsFunc(q.file.Groups, needsMoreThanIndices)
+}
+
+// sizedGroupThrottled reports whether the real cluster's counters showed that a sized group throttles.
+func (q *Question) sizedGroupThrottled() bool {
+	throttled := func(g scenario.Group) bool { return q.sizesGroup(g.Name) && q.imported().ThrottledShare[g.Name] > 0 }
+	return slices.ContainsFunc(q.file.Groups, throttled)
 }
 
 // throttledShare returns the largest fraction of a sized group's searches that the real cluster throttled, as far

@@ -70,7 +70,7 @@ func indexPatternsOf(f *scenario.File, group string) (patterns []string) {
 		}
 		for index := range strings.SplitSeq(l.Index, ",") {
 			if !isOtherSeries(index) {
-				index = indexseries.Pattern(index)
+				index = widestPattern(&f.Cluster, index)
 			}
 			patterns = append(patterns, index)
 		}
@@ -86,6 +86,24 @@ func indexPatternsOf(f *scenario.File, group string) (patterns []string) {
 	}
 	slices.Sort(patterns)
 	return slices.Compact(patterns)
+}
+
+// widestPattern returns a pattern for an index and the rest of its series that matches no other series in the
+// cluster. For app-2027.01.03 that is app-*, or else app-2* if there is an index app-audit. If both match too much,
+// it returns the index itself.
+func widestPattern(c *scenario.Cluster, index string) string {
+	wide := indexseries.Pattern(index)
+	if wide == index {
+		return index
+	}
+	narrow := strings.TrimSuffix(index[:len(wide)], "*") + "*"
+	isOtherSeries := func(other string) bool { return indexseries.Name(other) != indexseries.Name(index) }
+	for _, pattern := range []string{wide, narrow} {
+		if !slices.ContainsFunc(c.Resolve(pattern), isOtherSeries) {
+			return pattern
+		}
+	}
+	return index
 }
 
 // needsHeader reports whether some search names a group to which the rules would not assign it. f must have

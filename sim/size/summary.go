@@ -52,7 +52,7 @@ func (e *explanation) headline() string {
 func (e *explanation) describeDoubt() string {
 	o := &e.offer
 	if o.risks == nil {
-		return e.describeExcess()
+		return e.describeDoubtWithoutRisks()
 	}
 	if e.q.hasDistortion(scenario.LogPolled) {
 		return e.describePollDoubt()
@@ -75,6 +75,20 @@ func (e *explanation) describeDoubt() string {
 		direction = "lower"
 	}
 	return fmt.Sprintf("The limit that you really need %s %s", likelihood, direction)
+}
+
+// describeDoubtWithoutRisks is [explanation.describeDoubt] for an import whose searches have no known gap. They can
+// still lack those that the cluster throttled, which neither its counters nor most logs show.
+func (e *explanation) describeDoubtWithoutRisks() string {
+	excess := e.describeExcess()
+	lacksThrottled := e.q.sizedGroupThrottled() && e.q.throttlesTooManyForPolls()
+	switch {
+	case !lacksThrottled || e.wantsLargest:
+		return excess
+	case excess != "":
+		return "The limit that you really need may be higher or lower"
+	}
+	return "The limit that you really need may be higher"
 }
 
 // describeExcess says that a lower limit may be enough, if the recommended one allows for a worst case. It returns

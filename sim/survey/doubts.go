@@ -33,7 +33,7 @@ func checkChosenLoggers(chosen []string, loggers searchlog.LoggerCounts) error {
 			found = "The log has " + listLoggers(slices.Concat(loggers.Describe()))
 		}
 		return fmt.Errorf("--logger %q: no search has this logger. %s. If the logger or the duration is in a column that was not read, "+
-			"pass --field logger=COLUMN or --field duration=COLUMN", name, found)
+			"pass --field logger=COLUMN or --field duration=COLUMN. A record with a path counts only if that is OpenSearch's, such as /logs/_search", name, found)
 	}
 	return nil
 }
@@ -50,6 +50,7 @@ func (r *Requests) noteLoggers(loggers searchlog.LoggerCounts, files []logFile) 
 	switch {
 	case r.options.Loggers != nil:
 		addLine(&r.read, "%s", text)
+		return
 	case loggers.InDoubt():
 		d := scenario.Doubt{Text: text + ". To choose the loggers, import again with --logger NAME[,NAME]"}
 		if leftOut != nil {
@@ -59,15 +60,17 @@ func (r *Requests) noteLoggers(loggers searchlog.LoggerCounts, files []logFile) 
 			d.TooMuchLoadIf = "a counted logger logs other work"
 		}
 		r.addDoubt(d)
-	default:
-		for _, f := range files {
-			r.noteUnseenLoggers(f.Log)
+		if d.TooMuchLoadIf != "" { // That also covers records without a duration.
+			return
 		}
+	}
+	for _, f := range files {
+		r.noteUnseenLoggers(f.Log)
 	}
 }
 
-// noteUnseenLoggers is for a plain CSV or JSON log that shows no choice of loggers, but may name them in a column
-// that was not read. Records without a duration hint at that. They still count, because a search that failed or
+// noteUnseenLoggers is for a plain CSV or JSON log whose searches seem to come from one logger, although a column
+// that was not read may name others. Records without a duration hint at that. They still count, because a search that failed or
 // timed out can be logged with exactly the same fields.
 func (r *Requests) noteUnseenLoggers(log *searchlog.Log) {
 	if log.Format != searchlog.CSV && log.Format != searchlog.JSON {
@@ -96,11 +99,15 @@ func (r *Requests) noteUnits(log *searchlog.Log) {
 	}
 
 	mixed := log.MixedUnits
-	if mixed.First == "" {
+	if mixed.Fields == nil {
 		return
 	}
-	d := scenario.Doubt{Text: fmt.Sprintf("the durations in %.60q and %.60q were read in the same unit. "+
-		"To settle their units, write each value with its unit, such as 120ms, and import again", mixed.First, mixed.Other)}
+	var fields []string
+	for _, name := range mixed.Fields {
+		fields = append(fields, fmt.Sprintf("%.60q", name))
+	}
+	d := scenario.Doubt{Text: fmt.Sprintf("the durations in %s were read in the same unit. "+
+		"To settle their units, write each value with its unit, such as 120ms, and import again", safetext.Enumerate(fields))}
 	if mixed.TooShort {
 		d.TooLittleLoadIf = "some durations are in a larger unit"
 	}

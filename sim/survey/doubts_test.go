@@ -196,3 +196,38 @@ func TestClearLogsRaiseNoDoubt(t *testing.T) {
 		})
 	}
 }
+
+func TestDoubtsHaveEveryRecordThatMayBeMisread(t *testing.T) {
+	admin := records(1, `"logger":"admin","user":"ops","index":"a","took_ms":40`)
+	for _, row := range []struct{ name, log, want string }{
+		{
+			"searches with the application's own path",
+			records(4, `"logger":"shop","user":"ann","path":"/api/search","took_ms":900`) + admin,
+			`left out: "shop" \(4 records\).* LITTLE$`,
+		},
+		{
+			"records without a duration after one with shards",
+			records(1, `"logger":"admin","userId":"ops","tookMs":40,"nodeId":"n1","totalShards":3`) + records(4, `"logger":"shop","user":"ann"`),
+			`left out: "shop" \(4 records\).* LITTLE$`,
+		},
+		{
+			"records without a duration in the only counted logger",
+			admin + records(3, `"logger":"admin","user":"ann"`) + records(1, `"logger":"db","userId":"ann","elapsedMs":9`),
+			`left out: "db" .* LITTLE the records without a duration .* MUCH$`,
+		},
+		{
+			"three units",
+			records(1, `"took_ms":120`) + records(1, `"duration_s":0.9`) + records(1, `"duration_us":900`),
+			`"took_ms", "duration_s" and "duration_us" were read`,
+		},
+		{
+			"paths identify every search, beside a record that has only a user",
+			records(2, `"logger":"access","path":"/a/_search","took_ms":900`) + records(1, `"logger":"auth","userId":"ann"`),
+			`^$`,
+		},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			require.Regexp(t, row.want, strings.Join(doubtsOf(importWith(t, searchlog.Options{}, row.log)), " "))
+		})
+	}
+}

@@ -1,6 +1,7 @@
 package survey
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -17,9 +18,11 @@ const negligibleShare = 0.01
 // Multiplying d.trafficByGroup by scale must give the number of searches that ran while the cluster was watched.
 func (d *Draft) noteThrottledShares(scale float64) {
 	shares := map[string]float64{}
-	for _, g := range d.File.Groups {
+	for _, g := range d.cluster.Groups {
 		if throttled := float64(d.cluster.throttled[g.Name]); throttled > 0 {
-			shares[g.Name] = significant(throttled / (throttled + scale*d.trafficByGroup[g.Name]))
+			// If the import cannot tell which searches are the group's, its completed tasks stand in for them.
+			ran := cmp.Or(scale*d.trafficByGroup[g.Name], d.cluster.Watched.Seconds()*d.cluster.groupTasks[g.ID])
+			shares[g.Name] = significant(throttled / (throttled + ran))
 		}
 	}
 	if len(shares) > 0 {

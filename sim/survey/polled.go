@@ -478,9 +478,9 @@ func (d *Draft) describePolls(rows []scenario.Traced) {
 	}
 	switch throttled := d.distortions.find(scenario.LogRetries).Count; {
 	case throttled > 0:
-		d.show(&d.Measured, "the polls saw %d of these searches, but missed a further %d that a limit throttled", all, throttled)
+		d.show(&d.Measured, "the polls saw %d of the imported searches, but missed a further %d that a limit throttled", all, throttled)
 	case d.distortions.find(scenario.LogPolled).Total > 0:
-		d.show(&d.Measured, "the polls saw %s of these searches", result.Percent(float64(all)/float64(len(rows))))
+		d.show(&d.Measured, "the polls saw %s of the imported searches", result.Percent(float64(all)/float64(len(rows))))
 	}
 
 	d.File.Imported.Seen = map[string]int{}

@@ -3,6 +3,7 @@ package searchlog
 import (
 	"cmp"
 	"math"
+	"slices"
 	"strings"
 )
 
@@ -75,10 +76,15 @@ func (f *field) statedUnit() string {
 // MixedUnits describes a log with durations in several fields. All bare numbers get the unit of the first field,
 // although the other fields may have another.
 type MixedUnits struct {
-	First, Other string // the names of two such fields, as written; "" if the units are known to be the same
+	// Fields has the names of those fields as written, beginning with the first. It is nil if the units are known
+	// to be the same.
+	Fields []string
 	// TooShort and TooLong say how some durations may have been misread. Both are true if a unit is unknown.
 	TooShort, TooLong bool
 }
+
+// maxMixedFields bounds the names in a [MixedUnits], since a log can nest its durations under any key.
+const maxMixedFields = 10
 
 // noteMixedUnits compares the unit of a search's duration with that of the file's first duration.
 func (r *reader) noteMixedUnits(f *field, text string) {
@@ -97,7 +103,11 @@ func (r *reader) noteMixedUnits(f *field, text string) {
 	// --duration-unit applies to both fields, so the first one can be misread too.
 	readAs := cmp.Or(units[r.options.DurationUnit], firstUnit)
 	m := &r.MixedUnits
-	m.First, m.Other = first.name, f.name
+	for _, name := range [...]string{first.name, f.name} {
+		if len(m.Fields) < maxMixedFields && !slices.Contains(m.Fields, name) {
+			m.Fields = append(m.Fields, name)
+		}
+	}
 	m.TooShort = m.TooShort || unknown || max(firstUnit, ownUnit) > readAs
 	m.TooLong = m.TooLong || unknown || min(firstUnit, ownUnit) < readAs
 }
