@@ -40,7 +40,7 @@ var errUnauthorized = cluster.Errorf(unauthorized, "Unauthorized")
 // checkLogin authenticates a request when [Config.Admins] is set. The basic auth user name and password
 // must match, and only an admin may send the headers that impersonate another user or role.
 func (g *guard) checkLogin(r *http.Request) error {
-	if name, password, _ := r.BasicAuth(); !g.authenticate(name, password) {
+	if name, password, _ := r.BasicAuth(); !g.passwords.accepts(name, password) {
 		return errUnauthorized
 	}
 	for _, header := range []string{HeaderUser, HeaderRole, HeaderUserInfo} {

@@ -19,7 +19,7 @@ func RequireLogin(config Config, next http.Handler) http.Handler {
 			ignoreNames: config.NoPrincipals,
 			users:       config.Users,
 			admins:      config.Admins,
-			verified:    map[string][32]byte{},
+			passwords:   newPasswordChecker(config.Users),
 		},
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
