@@ -1,0 +1,98 @@
+package page
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"html"
+	"slices"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/entries"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// maxPlainRows bounds the results that a page lists without its scripts.
+const maxPlainRows = 50
+
+const plainAdvice = "<p>The details need JavaScript. If they do not appear, this server may block the page's scripts, " +
+	"as Jenkins does by default. To see the details, download this file and open it from your disk.</p>\n"
+
+// writePlainVerdicts writes the element that the scripts draw into. Until they do, it has the verdicts as plain
+// HTML, the worst first. That is all that a reader sees on a server that blocks inline scripts and styles.
+func writePlainVerdicts(page *bytes.Buffer, results []*result.Result) {
+	title := listTitle(results)
+	if len(results) == 1 && results[0].Sizing != nil {
+		title = "The answer of wlmsim size"
+	}
+	fmt.Fprintf(page, "<main id=\"main\">\n<h1>%s</h1>\n%s<ul>\n", html.EscapeString(title), plainAdvice)
+
+	rows := slices.DeleteFunc(slices.Clone(results), entries.IsOnlyStopped)
+	slices.SortStableFunc(rows, func(a, b *result.Result) int { return entries.CompareVerdicts(plainRank(a), plainRank(b)) })
+	for _, r := range rows[:min(len(rows), maxPlainRows)] {
+		verdict, summary := plainVerdict(r)
+		fmt.Fprintf(page, "<li><b>%s</b> (%s): %s</li>\n",
+			html.EscapeString(verdict), html.EscapeString(plainOrigin(r)), html.EscapeString(shortened(summary)))
+	}
+	if omitted := len(rows) - maxPlainRows; omitted > 0 {
+		fmt.Fprintf(page, "<li>and %s more</li>\n", safetext.Thousands(omitted))
+	}
+	page.WriteString("</ul>\n</main>\n")
+}
+
+// plainRank returns the verdict by which a result is sorted. A pass with an expected failure or a warning
+// precedes the other passes.
+func plainRank(r *result.Result) check.Verdict {
+	isExpectedFailure := func(c result.Check) bool { return c.Verdict == check.ExpectedFailure }
+	isNotable := len(r.Warnings) > 0 || slices.ContainsFunc(r.Checks, isExpectedFailure)
+	if r.Verdict == check.Passed && isNotable {
+		return check.ExpectedFailure
+	}
+	return r.Verdict
+}
+
+// plainVerdict returns the words that begin a result's row, and what happened.
+func plainVerdict(r *result.Result) (verdict, summary string) {
+	if r.Verdict == check.Passed && r.Sizing != nil {
+		return "Answer", r.Summary
+	}
+	if h, ok := newHeadline(r); ok && r.Verdict == check.Passed {
+		var statements []string
+		for _, s := range h.Statements {
+			statements = append(statements, s.Text)
+		}
+		return h.Lead, strings.Join(statements, "; ")
+	}
+
+	words := map[check.Verdict]string{check.Passed: "Passed", check.Failed: "Failed", check.Inconclusive: "Inconclusive"}
+	verdict = cmp.Or(words[r.Verdict], fmt.Sprint(r.Verdict))
+	if r.Incomplete {
+		verdict += ", and incomplete"
+	}
+	if len(r.Warnings) > 0 {
+		verdict += ", with " + safetext.Count(len(r.Warnings), "warning")
+	}
+	return verdict, r.Summary
+}
+
+// plainOrigin returns what tells a result from the others, as in "a.yaml, profile 3.10, seed 1".
+func plainOrigin(r *result.Result) string {
+	parts := slices.Concat([]string{r.File}, r.Compared)
+	if r.Profile != "" { // A result about the whole campaign has no profile and no seed.
+		parts = append(parts, "profile "+r.Profile)
+		if r.Sizing == nil && r.Exploration == nil {
+			parts = append(parts, fmt.Sprint("seed ", r.Seed))
+		}
+	}
+	return shortened(strings.Join(parts, ", "))
+}
+
+// shortened bounds a text of a row, so that the rows take little of the page's room.
+func shortened(text string) string {
+	if start := fmt.Sprintf("%.500s", text); len(start) < len(text) {
+		return start + "…"
+	}
+	return text
+}
