@@ -125,11 +125,57 @@ func TestCtlLoadIsInconclusiveWithoutAResponseOrIfCutShort(t *testing.T) {
 	require.Contains(t, errs, "no search got 200 or 429")
 
 	code, out, errs = ctlAgainst("load", func(w http.ResponseWriter, _ *http.Request) {
-		io.WriteString(w, loadStartLine+`{"name": "ctl-1", "served": 7, "second": {}}`+"\n"+`{"name": "ctl-1", "served": 9`)
+		io.WriteString(w, loadStartLine+`{"name": "ctl-1", "served": 7, "second": {}, "elapsed_ms": 1000}`+"\n"+`{"name": "ctl-1", "served": 9`)
 	})
 	require.Equal(t, exitInconclusive, code)
 	require.Contains(t, out, "7 served")
 	require.Contains(t, errs, "cut short")
+	require.Contains(t, errs, totalsEndWithLastRow)
+}
+
+const totalsEndWithLastRow = "note: the totals end with the last row"
+
+func TestCtlLoadSaysThatItSentNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, api := stubCluster(t)
+		send := func(rate, duration string) error {
+			f := ctlFlags{workload: workloadFlags{load: console.Load{Rate: rate, For: duration}}}
+			return f.sendLoad(t.Context(), streams{out: io.Discard, err: io.Discard}, clientOf(inProcess(api)), nil)
+		}
+		require.Regexp(t, "^no search was sent.*raise --rate or --for$", send("10/m", "1s"))
+		require.NoError(t, send("20/s", "1s"))
+		require.NoError(t, send("10/m", "100s"))
+	})
+
+	code, _, errs := ctlAgainst("load", func(w http.ResponseWriter, _ *http.Request) {
+		io.WriteString(w, `{"name": "ctl-1", "skipped": 3}`)
+	})
+	require.Equal(t, exitInconclusive, code)
+	require.Contains(t, errs, "no search was sent, because all were skipped")
+}
+
+func TestCtlLoadSaysIfCtrlCHasCutItsTotalsShort(t *testing.T) {
+	for _, row := range []struct {
+		lines    string
+		wantNote bool
+	}{
+		{"", false},
+		{loadStartLine, true},
+		{loadStartLine + `{"name": "ctl-1", "served": 7, "second": {}, "elapsed_ms": 1000}`, true},
+		{loadStartLine + `{"name": "ctl-1", "served": 7, "second": {}}`, false},
+	} {
+		ctx, interrupt := context.WithCancel(t.Context())
+		api := inProcess(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.Method == http.MethodPost {
+				w.Header().Set("Content-Type", "application/x-ndjson")
+				io.WriteString(w, row.lines)
+				interrupt()
+			}
+		}))
+		var log strings.Builder
+		require.ErrorIs(t, new(ctlFlags).sendLoad(ctx, streams{out: io.Discard, err: &log}, clientOf(api), nil), context.Canceled)
+		require.Equal(t, row.wantNote, strings.Contains(log.String(), totalsEndWithLastRow), row.lines)
+	}
 }
 
 func TestCtlLoadOutlastsTheTimeoutButNotASilentControlAPI(t *testing.T) {

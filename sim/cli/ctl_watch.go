@@ -22,8 +22,8 @@ const (
 	longestSilence = 3 * ctlPatience
 )
 
-// obstacleFinder describes what a command can be waiting for in a cluster with a status.
-type obstacleFinder func(*control.Status) []string
+// obstacleFinder describes what a command can be waiting for in a cluster with a status, and how to end that.
+type obstacleFinder func(*control.Status, control.Target) []string
 
 // watchCommand says what a command waits for, until stop is called. Each obstacle is named once. prepare is
 // called at once, in the background, and may send requests.
@@ -80,7 +80,7 @@ func pollObstacles(ctx context.Context, client *console.Client, find obstacleFin
 			continue
 		}
 		select {
-		case found <- find(status):
+		case found <- find(status, client.Target):
 		case <-ctx.Done():
 			return
 		}
@@ -89,7 +89,7 @@ func pollObstacles(ctx context.Context, client *console.Client, find obstacleFin
 
 // watchVerb is [watchCommand] for any command but burst.
 func watchVerb(ctx context.Context, log io.Writer, client *console.Client, verb string) (stop func()) {
-	find := func(*control.Status) []string { return nil }
+	find := func(*control.Status, control.Target) []string { return nil }
 	if verb == "limit" || verb == "start" || verb == "stop" {
 		find = updateObstacles
 	}
@@ -98,7 +98,7 @@ func watchVerb(ctx context.Context, log io.Writer, client *console.Client, verb 
 
 // updateObstacles describes what can delay an update of the cluster state. The leader waits for every
 // member that it has not removed.
-func updateObstacles(s *control.Status) (obstacles []string) {
+func updateObstacles(s *control.Status, target control.Target) (obstacles []string) {
 	if s.Leader == "" && s.Quorum != "" {
 		obstacles = append(obstacles, s.Quorum)
 	}
@@ -111,17 +111,17 @@ func updateObstacles(s *control.Status) (obstacles []string) {
 			continue
 		}
 		if n.State == control.Paused {
-			obstacles = append(obstacles, pausedText(n.Name))
+			obstacles = append(obstacles, pausedText(n.Name, target))
 		}
 		if peers := slices.DeleteFunc(slices.Clone(n.PartitionedFrom), isGone); n.Name == s.Leader && len(peers) > 0 {
-			obstacles = append(obstacles, partitionedText(n.Name, peers))
+			obstacles = append(obstacles, partitionedText(n.Name, peers, target))
 		}
 		if n.Report == nil {
 			continue
 		}
 		for _, step := range n.Holds {
 			if isUpdateStep(step) {
-				obstacles = append(obstacles, heldText(n.Name, step))
+				obstacles = append(obstacles, heldText(n.Name, step, target))
 			}
 		}
 	}
@@ -134,12 +134,14 @@ func isUpdateStep(step probe.Step) bool {
 		slices.Contains([]probe.Step{probe.ClusterProposed, probe.MapWriteBegin, probe.MapWriteEnd}, step)
 }
 
-func pausedText(node string) string { return node + " is paused; wlmsim ctl heal resumes it" }
-
-func heldText(node string, step probe.Step) string {
-	return fmt.Sprintf("%s is held at %s by an injected fault; wlmsim ctl heal resumes it", node, step)
+func pausedText(node string, target control.Target) string {
+	return fmt.Sprintf("%s is paused; %s resumes it", node, target.Command("heal"))
 }
 
-func partitionedText(node string, peers []string) string {
-	return fmt.Sprintf("%s is partitioned from %s; wlmsim ctl heal ends that", node, strings.Join(peers, ", "))
+func heldText(node string, step probe.Step, target control.Target) string {
+	return fmt.Sprintf("%s is held at %s by an injected fault; %s resumes it", node, step, target.Command("heal"))
+}
+
+func partitionedText(node string, peers []string, target control.Target) string {
+	return fmt.Sprintf("%s is partitioned from %s; %s ends that", node, strings.Join(peers, ", "), target.Command("heal"))
 }

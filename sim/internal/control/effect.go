@@ -27,9 +27,9 @@ func (c *Controller) snapshot() snapshot {
 
 // effectsSince describes what a command has changed. It must run in the command's turn. d is the time
 // after which the command ends by itself, or 0.
-func (c *Controller) effectsSince(before snapshot, d scenario.Duration) []string {
+func (c *Controller) effectsSince(before snapshot, d scenario.Duration, target Target) []string {
 	now := c.snapshot()
-	effects := c.effectsOnNodes(before, now, d)
+	effects := c.effectsOnNodes(before, now, d, target)
 	for _, f := range before.faults {
 		if !slices.Contains(now.faults, f) {
 			effects = append(effects, fmt.Sprintf("fault %s ended: %s", f.ID, f.inWords))
@@ -37,13 +37,13 @@ func (c *Controller) effectsSince(before snapshot, d scenario.Duration) []string
 	}
 	for _, f := range now.faults {
 		if !slices.Contains(before.faults, f) {
-			effects = append(effects, fmt.Sprintf("fault %s started: %s. %s", f.ID, f.inWords, describeFaultEnd(f.ID, d)))
+			effects = append(effects, fmt.Sprintf("fault %s started: %s. %s", f.ID, f.inWords, describeFaultEnd(f.ID, d, target)))
 		}
 	}
 	return effects
 }
 
-func (c *Controller) effectsOnNodes(before, now snapshot, d scenario.Duration) (effects []string) {
+func (c *Controller) effectsOnNodes(before, now snapshot, d scenario.Duration, target Target) (effects []string) {
 	byVerb := map[string][]string{}
 	var lostData []string
 	for i, m := range c.members {
@@ -68,7 +68,7 @@ func (c *Controller) effectsOnNodes(before, now snapshot, d scenario.Duration) (
 		names := byVerb[verb]
 		text := verb + " " + strings.Join(names, ", ")
 		if verb != "started" {
-			text += ". " + describeRestart(names, d)
+			text += ". " + describeRestart(names, d, target)
 		}
 		effects = append(effects, text)
 	}
@@ -80,22 +80,22 @@ func (c *Controller) effectsOnNodes(before, now snapshot, d scenario.Duration) (
 }
 
 // describeFaultEnd says that a fault ends after d, or if d is 0, how to end it.
-func describeFaultEnd(id string, d scenario.Duration) string {
+func describeFaultEnd(id string, d scenario.Duration, target Target) string {
 	if d > 0 {
 		return fmt.Sprintf("It ends in %v.", d)
 	}
-	return "To end it, run: wlmsim ctl heal " + id
+	return "To end it, " + target.Suggest("heal "+id)
 }
 
 // describeRestart says that nodes restart after d, or if d is 0, how to restart them.
-func describeRestart(names []string, d scenario.Duration) string {
+func describeRestart(names []string, d scenario.Duration, target Target) string {
 	switch {
 	case d > 0 && len(names) == 1:
 		return fmt.Sprintf("It restarts in %v.", d)
 	case d > 0:
 		return fmt.Sprintf("They restart in %v.", d)
 	case len(names) == 1:
-		return "To restart it, run: wlmsim ctl start " + names[0]
+		return "To restart it, " + target.Suggest("start "+names[0])
 	}
-	return "To restart them, run: wlmsim ctl start all"
+	return "To restart them, " + target.Suggest("start all")
 }

@@ -53,7 +53,7 @@ func (s *Status) describeElection() string {
 	}
 	advice := "Waiting may not help: " + NoLeaderSteps
 	if len(s.Faults) > 0 {
-		advice = "Run wlmsim ctl heal first, since a fault is in force. If that does not help, " + NoLeaderSteps
+		advice = "Heal the cluster first, since a fault is in force. If that does not help, " + NoLeaderSteps
 	}
 	return fmt.Sprintf("Enough voters are running, but they have elected no leader for over %v. %s.",
 		LongElection, advice)

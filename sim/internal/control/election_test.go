@@ -41,7 +41,7 @@ func TestOverdueElectionPointsToTheManual(t *testing.T) {
 		require.Regexp(t, "^"+overdue+" Waiting may not help: see "+steps, f.quorumAfter(1))
 
 		slow := control.Request{Sides: [][]string{{"m2"}}, Latency: scenario.Range{Min: second, Max: second}}
-		require.Regexp(t, "^"+overdue+" Run wlmsim ctl heal first.*"+steps, f.do("slow", slow).Quorum)
+		require.Regexp(t, "^"+overdue+" Heal the cluster first.*"+steps, f.do("slow", slow).Quorum)
 		require.Equal(t, underWay, f.do("heal", control.Request{}).Quorum)
 
 		f.do("kill", control.Request{Node: "m1"})

@@ -2,12 +2,15 @@ package console
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/wlmsim/wlmsim/internal/periodic"
+	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/internal/throttleby"
 	"github.com/wlmsim/wlmsim/sim/internal/control"
 	"github.com/wlmsim/wlmsim/sim/internal/load"
@@ -37,7 +40,12 @@ type loadRun struct {
 	send    func(ctx context.Context, nodeURL string, m load.Message) load.Reply
 	watch   *loadWatch
 	failure atomic.Pointer[string] // describes the first error
+	// abandoned counts the searches that were canceled with errLoadIsOver.
+	abandoned atomic.Int64
 }
+
+// errLoadIsOver is the cause with which a load cancels the searches that outlast [loadRun.finalWait].
+var errLoadIsOver = errors.New("the load is over")
 
 // sendLoad sends a load until its time is over or the caller disconnects. It passes each [LoadLine] to progress.
 func (s *server) sendLoad(r *http.Request, l Load, progress func(any)) (any, error) {
@@ -67,7 +75,8 @@ func (s *server) sendLoad(r *http.Request, l Load, progress func(any)) (any, err
 
 	ticks := time.NewTicker(time.Second)
 	defer ticks.Stop()
-	progress(LoadLine{LoadResult: soFar, Events: []string{started}})
+	earlierFaults := control.FaultsAt(s.Controller.History(), reportedUntil)
+	progress(LoadLine{LoadResult: soFar, Events: append([]string{started}, earlierFaults...)})
 	for ended := false; !ended; {
 		var line LoadLine
 		select {
@@ -81,6 +90,9 @@ func (s *server) sendLoad(r *http.Request, l Load, progress func(any)) (any, err
 		line.LoadResult = run.result()
 		line.Second = new(control.Between(soFar.Totals, line.Totals))
 		line.Events = slices.DeleteFunc(control.EventsSince(history, reportedUntil), func(e string) bool { return e == started })
+		if ended && run.abandoned.Load() > 0 {
+			line.Events = append(line.Events, run.describeAbandoned())
+		}
 		progress(line)
 		soFar, reportedUntil = line.LoadResult, history.Now
 	}
@@ -128,8 +140,8 @@ func (l *loadRun) plan() *load.Plan {
 // sendAll sends searches until the load's time is over or ctx ends, and then waits for the last ones.
 func (l *loadRun) sendAll(ctx context.Context) {
 	// The searches in flight outlive ctx, because the nodes would count cancelled ones as errors.
-	waiting, giveUp := context.WithCancel(context.WithoutCancel(ctx))
-	defer giveUp()
+	waiting, giveUp := context.WithCancelCause(context.WithoutCancel(ctx))
+	defer giveUp(nil)
 	l.runner.NewSender = func(throttleby.Principal) load.Sender { return load.Sender{Context: waiting, Attempt: l.attempt} }
 
 	end := l.began.Add(time.Duration(l.spec.For))
@@ -141,11 +153,7 @@ func (l *loadRun) sendAll(ctx context.Context) {
 	case <-ctx.Done():
 	}
 
-	patience := grace
-	if l.spec.Takes != nil {
-		patience += time.Duration(l.spec.Takes.Fixed)
-	}
-	timer := time.AfterFunc(patience, giveUp)
+	timer := time.AfterFunc(l.finalWait(), func() { giveUp(errLoadIsOver) })
 	defer timer.Stop()
 	l.runner.Wait()
 
@@ -153,6 +161,20 @@ func (l *loadRun) sendAll(ctx context.Context) {
 	if ctx.Err() == nil {
 		l.runner.Skipped.Store(countSearches(l.plan()) - uint64(l.runner.Tally.Counts().Sent))
 	}
+}
+
+// finalWait returns how long the load waits for its last searches after its end. It does not depend on cancel_after:
+// behind a paused node, an interrupted load would keep its slots for that long.
+func (l *loadRun) finalWait() time.Duration {
+	if l.spec.Takes == nil {
+		return grace
+	}
+	return grace + time.Duration(l.spec.Takes.Fixed)
+}
+
+func (l *loadRun) describeAbandoned() string {
+	return fmt.Sprintf("the load canceled %s that still had no response %v after its end, so the latencies omit the slowest searches",
+		safetext.Count(int(l.abandoned.Load()), "search"), l.finalWait())
 }
 
 func countSearches(plan *load.Plan) (count uint64) {
@@ -168,6 +190,10 @@ func (l *loadRun) attempt(ctx context.Context, search *load.Request) load.Respon
 	m := search.Encode(group.id)
 	m.Roles = l.watch.who.Roles
 	reply := l.send(ctx, l.urls[search.Node()], m)
+
+	if reply.Status == 0 && errors.Is(context.Cause(ctx), errLoadIsOver) {
+		l.abandoned.Add(1)
+	}
 
 	response := reply.Response()
 	group.observe(reply, response)

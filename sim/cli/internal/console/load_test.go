@@ -3,6 +3,7 @@ package console_test
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -333,4 +334,62 @@ func TestLoadCountsWhatTheNodeCounts(t *testing.T) {
 	require.Equal(t, control.SearchesOf(n.Report), r.Searches)
 	require.EqualValues(t, r.Throttled, *n.Groups[0].Throttled, "total_throttled")
 	require.Empty(t, n.Groups[0].LastBurst)
+}
+
+func TestLoadNamesTheFaultsThatBeganBeforeIt(t *testing.T) {
+	withScriptedNodes(t, func(s *scriptedNodes) {
+		require.Equal(s.t, 200, s.post("partition", `{"sides": [["m1"]], "for": "1s"}`).Code)
+		require.Equal(s.t, 200, s.post("slow", `{"sides": [["m2"]], "latency": "300ms"}`).Code)
+		time.Sleep(2 * time.Second)
+		require.Equal(s.t, 200, s.post("kill", `{"node": "m1"}`).Code)
+		time.Sleep(5 * time.Minute) // The history keeps an active fault for longer than its samples.
+
+		lines := s.startLoad(`{"for": "1s"}`, nil).rest()
+		require.Len(s.t, lines[0].Events, 3)
+		require.Regexp(s.t, "^fault f2 is already active: .*300ms", lines[0].Events[1])
+		require.Equal(s.t, "node m1 is already down", lines[0].Events[2])
+		require.Empty(s.t, lines[1].Events)
+	})
+}
+
+func TestLoadNamesNoFaultThatHasEnded(t *testing.T) {
+	withScriptedNodes(t, func(s *scriptedNodes) {
+		require.Equal(s.t, 200, s.post("partition", `{"sides": [["m1"]], "for": "1s"}`).Code)
+		time.Sleep(2 * time.Second)
+		require.Len(s.t, s.startLoad(`{"for": "1s"}`, nil).rest()[0].Events, 1)
+	})
+}
+
+func TestLoadSaysWhichSearchesItCanceledAtItsEnd(t *testing.T) {
+	for _, row := range []struct {
+		cancelAfter  string
+		wantAbandons bool
+	}{
+		{"0s", true},
+		{"1m", true},
+		{"2s", false},
+	} {
+		withScriptedNodes(t, func(s *scriptedNodes) {
+			s.takes = time.Hour
+			began := time.Now()
+			lines := s.startLoad(`{"for": "1s", "takes": "1s", "cancel_after": "`+row.cancelAfter+`"}`, nil).rest()
+			require.LessOrEqual(s.t, time.Since(began), 7*time.Second)
+
+			end := lines[len(lines)-2]
+			require.NotZero(s.t, end.GaveUp)
+			var want, got []string
+			if row.wantAbandons {
+				want = []string{fmt.Sprintf("the load canceled %d searches that still had no response 6s after its end, "+
+					"so the latencies omit the slowest searches", end.GaveUp)}
+			}
+			for _, line := range lines {
+				for _, event := range line.Events {
+					if strings.HasPrefix(event, "the load canceled") {
+						got = append(got, event)
+					}
+				}
+			}
+			require.Equal(s.t, want, got, "cancel_after %s", row.cancelAfter)
+		})
+	}
 }

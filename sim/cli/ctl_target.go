@@ -1,0 +1,56 @@
+package cli
+
+import (
+	"net/url"
+	"runtime"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/wlmsim/wlmsim/sim/internal/control"
+	"github.com/wlmsim/wlmsim/sim/internal/shell"
+)
+
+// targetOf returns the flags that a suggested command needs to reach the same cluster as this one. Flags that
+// came from environment variables are among them, since the user may paste the command into another terminal.
+// A password is never among them.
+func (f *ctlFlags) targetOf(flags *pflag.FlagSet) control.Target {
+	var words []string
+	address, userInAddress := cutLogin(f.address)
+	if flags.Changed("control") {
+		words = append(words, "--control", address)
+	}
+	if f.secure != "" {
+		words = append(words, "--secure", f.secure)
+	}
+	if f.ca != "" {
+		words = append(words, "--tls-ca", f.ca)
+	}
+
+	logsInWithFlags := f.password != "" || f.secure != ""
+	if logsInWithFlags && flags.Changed("user") {
+		words = append(words, "--user", f.user)
+	} else if !logsInWithFlags && userInAddress != "" {
+		words = append(words, "--user", userInAddress)
+	}
+	return control.Target(shell.Join(runtime.GOOS, words...))
+}
+
+// cutLogin removes the user and the password from an address such as https://alice:secret@host:9290, and also
+// returns the user. The address need not be valid.
+func cutLogin(address string) (withoutLogin, user string) {
+	at := strings.LastIndex(address, "@")
+	if at < 0 {
+		return address, ""
+	}
+	login, withoutLogin := address[:at], address[at+1:]
+	for _, scheme := range []string{"http://", "https://"} {
+		if strings.HasPrefix(strings.ToLower(login), scheme) {
+			login, withoutLogin = login[len(scheme):], scheme+withoutLogin
+			break
+		}
+	}
+	user, _, _ = strings.Cut(login, ":")
+	user, _ = url.PathUnescape(user) // An invalid escape gives no user, and ctlFlags.client reports the address.
+	return withoutLogin, user
+}
