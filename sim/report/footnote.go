@@ -19,11 +19,11 @@ const (
 	aboutOutcomes footnote = "A schedule is one order in which the threads take their steps. " +
 		"A preemption stops a thread that could continue, and runs another. " +
 		"The table says how many schedules ended with each outcome, and the fewest preemptions that led to it."
-	aboutHelp       footnote = "To learn what schedules and preemptions are, run: wlmsim help explore"
-	aboutRequired   footnote = `"required" marks an outcome that satisfies a "sometimes" check of the file.`
-	aboutNamedSteps footnote = "A named step is a marked point in the node's code, such as wlm.acquired."
-	aboutNoTimeouts footnote = `"timeouts not explored" means that no response was delayed until a timeout fired.`
-	aboutStall      footnote = "To explore timeouts, a schedule can have one step named cluster.stall. " +
+	aboutExploreHelp footnote = "To learn what schedules and preemptions are, run: wlmsim help explore"
+	aboutRequired    footnote = `"required" marks an outcome that satisfies a "sometimes" check of the file.`
+	aboutNamedSteps  footnote = "A named step is a marked point in the node's code, such as wlm.acquired."
+	aboutNoTimeouts  footnote = `"timeouts not explored" means that no response was delayed until a timeout fired.`
+	aboutStall       footnote = "To explore timeouts, a schedule can have one step named cluster.stall. " +
 		"In that step, all threads wait while time passes, so a response can come too late."
 	aboutNotApplied footnote = `"not applied" means that the search was not checked against its group's concurrency limit. ` +
 		"For example, a resource limit had already rejected it, workload management was off, a per-user limit found no user, or no node could own a shared limit."
@@ -44,7 +44,7 @@ func (p *printer) explainTerms(results []*result.Result) {
 	for _, r := range results {
 		switch {
 		case p.leavesTermsToHelp(r):
-			p.explain(aboutHelp)
+			p.explain(aboutExploreHelp)
 		case r.Profile == wlm.ProfileSubmitted:
 			p.explain(`Profile "submitted" imitates the pull request that adds throttling to OpenSearch, as it was before code review.`)
 		case r.Profile == wlm.ProfileReviewed:

@@ -3,6 +3,7 @@ package survey
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/internal/searchlog"
@@ -32,7 +33,7 @@ func checkChosenLoggers(chosen []string, loggers searchlog.LoggerCounts) error {
 		if _, unnamed := loggers[""]; len(loggers) > 1 || !unnamed {
 			found = "The log has " + listLoggers(slices.Concat(loggers.Describe()))
 		}
-		return fmt.Errorf("--logger %q: no search has this logger. %s. If the logger or the duration is in a column that was not read, "+
+		return fmt.Errorf("--logger %q: no record of this logger looks like a search. %s. If the logger or the duration is in a column that was not read, "+
 			"pass --field logger=COLUMN or --field duration=COLUMN. A record with a path counts only if that is OpenSearch's, such as /logs/_search", name, found)
 	}
 	return nil
@@ -53,12 +54,18 @@ func (r *Requests) noteLoggers(loggers searchlog.LoggerCounts, files []logFile) 
 		return
 	case loggers.InDoubt():
 		d := scenario.Doubt{Text: text + ". To choose the loggers, import again with --logger NAME[,NAME]"}
+		var conditions []string
 		if leftOut != nil {
-			d.TooLittleLoadIf = "the records that were left out are searches"
+			conditions = append(conditions, "the records that were left out are searches")
 		}
 		if len(counted) > 1 {
 			d.TooMuchLoadIf = "a counted logger logs other work"
 		}
+		if len(counted) > 1 && mostSearchesAreBrief(files) {
+			// Other work that is never throttled lowers the percentage of the searches that are.
+			conditions = append(conditions, "the many brief records are other work that dilutes a goal's percentage")
+		}
+		d.TooLittleLoadIf = strings.Join(conditions, ", or if ")
 		r.addDoubt(d)
 		if d.TooMuchLoadIf != "" { // That also covers records without a duration.
 			return
@@ -67,6 +74,26 @@ func (r *Requests) noteLoggers(loggers searchlog.LoggerCounts, files []logFile) 
 	for _, f := range files {
 		r.noteUnseenLoggers(f.Log)
 	}
+}
+
+// mostSearchesAreBrief reports whether over half of the searches take less than a fifth of the mean duration.
+func mostSearchesAreBrief(files []logFile) bool {
+	var total float64
+	timed, brief := 0, 0
+	for _, f := range files {
+		for _, s := range f.Searches {
+			if s.Duration >= 0 {
+				total += s.Duration.Seconds()
+				timed++
+			}
+		}
+	}
+	for _, f := range files {
+		brief += countIf(f.Searches, func(s *searchlog.Search) bool {
+			return s.Duration >= 0 && s.Duration.Seconds() < total/float64(timed)/5
+		})
+	}
+	return 2*brief > timed
 }
 
 // noteUnseenLoggers is for a plain CSV or JSON log whose searches seem to come from one logger, although a column
@@ -95,6 +122,9 @@ func (r *Requests) noteUnseenLoggers(log *searchlog.Log) {
 // noteUnits records the doubts about the unit of a log's durations.
 func (r *Requests) noteUnits(log *searchlog.Log) {
 	if d, doubted := doubtAboutUnit(log); doubted {
+		if r.hasSeveralFiles {
+			d.Text += ". That flag applies to all files. If their units differ, write each value with its unit instead, such as 120ms"
+		}
 		r.addDoubt(d)
 	}
 

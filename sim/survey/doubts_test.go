@@ -113,7 +113,7 @@ func TestChosenLoggerWithoutASearchIsAnError(t *testing.T) {
 	} {
 		o := survey.LogOptions{Options: searchlog.Options{Loggers: []string{"serch", "search"}}}
 		_, err := survey.ReadLogs([]string{writeFile(t, row.log)}, o)
-		require.ErrorContains(t, err, `--logger "serch": no search has this logger. `+row.want)
+		require.ErrorContains(t, err, `--logger "serch": no record of this logger looks like a search. `+row.want)
 	}
 }
 
@@ -216,6 +216,11 @@ func TestDoubtsHaveEveryRecordThatMayBeMisread(t *testing.T) {
 			`left out: "db" .* LITTLE the records without a duration .* MUCH$`,
 		},
 		{
+			"many brief records of another logger",
+			admin + records(9, `"logger":"cache","user":"ann","took_ms":0`),
+			`brief records .* LITTLE.* MUCH$`,
+		},
+		{
 			"three units",
 			records(1, `"took_ms":120`) + records(1, `"duration_s":0.9`) + records(1, `"duration_us":900`),
 			`"took_ms", "duration_s" and "duration_us" were read`,
@@ -230,4 +235,10 @@ func TestDoubtsHaveEveryRecordThatMayBeMisread(t *testing.T) {
 			require.Regexp(t, row.want, strings.Join(doubtsOf(importWith(t, searchlog.Options{}, row.log)), " "))
 		})
 	}
+}
+
+func TestDoubtAboutTheUnitOfOneFileSaysThatTheFlagAppliesToAll(t *testing.T) {
+	seconds := strings.ReplaceAll(records(3, `"took":0.377`), "T10", "T11")
+	require.NotContains(t, doubtsOf(importFiles(t, seconds))[0], "all files")
+	require.Contains(t, doubtsOf(importFiles(t, records(3, `"took":377`), seconds))[0], "applies to all files")
 }

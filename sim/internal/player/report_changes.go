@@ -28,7 +28,7 @@ type change struct {
 	// The flag request is set if a client sent the change. Such a change is instant, unless it was
 	// pending: it then lasts until its response.
 	request bool
-	fault   *Fault // This is set for a fault, whose effect can end before its step; see [Player.NoteEffectEnded].
+	fault   *Fault // This is set for a fault whose effect can end before its step; see [Player.NoteEffectEnded].
 
 	// endedWithNode is set for a fault that ended as a side effect of another step: a hold whose node crashed or
 	// left, or an outage whose node was replaced.

@@ -42,10 +42,10 @@ func (h *sharedHold) outlivesGrant(events []history.Event) bool {
 	switch {
 	case h.acquired == 0 || h.dropped == 0:
 		return false
-	case h.merged > 0:
-		return h.merged > h.dropped
-	case events[h.dropped].Kind != string(probe.SharedReturn):
+	case events[h.dropped].Kind != string(probe.SharedReturn): // The owner has gone down.
 		return true
+	case h.merged > 0: // Once a search has its results, a reclaimed permit looks like its own release.
+		return h.merged > h.dropped
 	}
 	// The search has failed, or was cancelled. It sends its release before it reports that, so this may be an ordinary
 	// release. An owner that is also the coordinator always frees the permit before the report.

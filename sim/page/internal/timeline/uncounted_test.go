@@ -195,3 +195,26 @@ func TestPanelAgreesWithTheLanesOnSharedPermits(t *testing.T) {
 		}
 	}
 }
+
+func TestSearchThatHasItsResultsKeepsThePermitOfACrashedOwner(t *testing.T) {
+	r := run(t, `
+cluster: {managers: 1, data: 2}
+groups: {g: {shared_limit: 1}}
+steps:
+- {at: 500ms, delay: coordinator.merged, node: m1, only: long, for: 6s}
+- {at: 1s, search: long, group: g, via: m1}
+- {at: 2s, crash: owner of g}
+`, "")
+	var uncounted []string
+	for _, row := range timeline.OfRun(r, r.History.Events()).Rows {
+		if len(row.Panel) == 0 || len(row.Panel[0].Groups) == 0 {
+			continue
+		}
+		for _, b := range row.Panel[0].Groups[0].Buckets {
+			if strings.Contains(b.Limit, "no longer counted") {
+				uncounted = append(uncounted, b.Names...)
+			}
+		}
+	}
+	require.Contains(t, uncounted, "long")
+}
