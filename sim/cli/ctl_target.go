@@ -15,9 +15,18 @@ import (
 // came from environment variables are among them, since the user may paste the command into another terminal.
 // A password is never among them.
 func (f *ctlFlags) targetOf(flags *pflag.FlagSet) control.Target {
-	var words []string
-	address, userInAddress := cutLogin(f.address)
+	address := ""
 	if flags.Changed("control") {
+		address, _ = cutLogin(f.address)
+	}
+	return f.targetAt(address, flags)
+}
+
+// targetAt is like [ctlFlags.targetOf], but with another address for --control. If that is "", it omits the flag.
+func (f *ctlFlags) targetAt(address string, flags *pflag.FlagSet) control.Target {
+	var words []string
+	_, userInAddress := cutLogin(f.address)
+	if address != "" {
 		words = append(words, "--control", address)
 	}
 	if f.secure != "" {

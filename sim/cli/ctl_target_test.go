@@ -105,6 +105,20 @@ func TestCtlSuggestsCommandsThatReachTheSameCluster(t *testing.T) {
 	require.Contains(t, ctl(exitUsage, "heal f99"), "want one of f6")
 }
 
+func TestCtlSuggestsNoCommandThroughTheNodeThatItKilled(t *testing.T) {
+	t.Parallel()
+	controller, api := stubCluster(t)
+	server := httptest.NewServer(api)
+	defer server.Close()
+	node := httptest.NewServer(http.RedirectHandler(server.URL+console.PagePath, http.StatusFound))
+
+	code, out, errs := command("ctl", "--control", node.URL, "kill", "m2")
+	node.Close()
+	require.Zero(t, code, errs)
+	follow(t, out)
+	require.Equal(t, control.Running, controller.Status(t.Context()).Nodes[1].State)
+}
+
 func TestCtlSuggestsCommandsThatReachASecureCluster(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
@@ -132,7 +146,7 @@ func TestCtlSuggestsItsFlagsButNeverAPassword(t *testing.T) {
 		{"", "--control ADDRESS --user al --password hush", "--control ADDRESS --user al"},
 		{"WLMSIM_PASSWORD=hush", "--control ADDRESS", "--control ADDRESS"},
 		{"", "--control http://al:hush@ADDRESS", "--control http://ADDRESS --user al"},
-		{"", "--control al%20b:hush@hush@ADDRESS", "--control ADDRESS --user 'al b'"},
+		{"", "--control al%20b:hush@hush@ADDRESS", "--control ADDRESS --user " + result.Quoted("al b")},
 		{"", "--control ADDRESS --user al", "--control ADDRESS"},
 	} {
 		t.Run(row.variable+" "+row.flags, func(t *testing.T) {
@@ -148,6 +162,9 @@ func TestCtlSuggestsItsFlagsButNeverAPassword(t *testing.T) {
 
 	_, _, errs := command("ctl", "status", "--control", "al:hush@localhost")
 	require.Contains(t, errs, `--control "http://localhost": want host:port`)
+	_, _, errs = command("ctl", "status", "--control", "al:hu/sh@"+address)
+	require.Contains(t, errs, "its login is invalid")
+	require.NotContains(t, errs, "hu/sh")
 }
 
 func TestCtlSuggestsShortCommandsForTheDefaultCluster(t *testing.T) {

@@ -29,8 +29,7 @@ func writePlainVerdicts(page *bytes.Buffer, results []*result.Result) {
 	}
 	fmt.Fprintf(page, "<main id=\"main\">\n<h1>%s</h1>\n%s<ul>\n", html.EscapeString(title), plainAdvice)
 
-	rows := slices.DeleteFunc(slices.Clone(results), entries.IsOnlyStopped)
-	slices.SortStableFunc(rows, func(a, b *result.Result) int { return entries.CompareVerdicts(plainRank(a), plainRank(b)) })
+	rows := plainOrder(results)
 	for _, r := range rows[:min(len(rows), maxPlainRows)] {
 		verdict, summary := plainVerdict(r)
 		fmt.Fprintf(page, "<li><b>%s</b> (%s): %s</li>\n",
@@ -40,6 +39,22 @@ func writePlainVerdicts(page *bytes.Buffer, results []*result.Result) {
 		fmt.Fprintf(page, "<li>and %s more</li>\n", safetext.Thousands(omitted))
 	}
 	page.WriteString("</ul>\n</main>\n")
+}
+
+// plainOrder returns the results to list, the worst first. Within a verdict, the first result of each file and setting
+// precedes all further seeds, so that the seeds of one file cannot crowd out another file.
+func plainOrder(results []*result.Result) []*result.Result {
+	rows := slices.DeleteFunc(slices.Clone(results), entries.IsOnlyStopped)
+	earlierSeeds, counts := map[*result.Result]int{}, map[string]int{}
+	for _, r := range rows {
+		key := fmt.Sprintf("%q %q %q %q", r.File, r.Compared, r.Profile, plainRank(r))
+		earlierSeeds[r] = counts[key]
+		counts[key]++
+	}
+	slices.SortStableFunc(rows, func(a, b *result.Result) int {
+		return cmp.Or(entries.CompareVerdicts(plainRank(a), plainRank(b)), cmp.Compare(earlierSeeds[a], earlierSeeds[b]))
+	})
+	return rows
 }
 
 // plainRank returns the verdict by which a result is sorted. A pass with an expected failure or a warning
@@ -55,8 +70,21 @@ func plainRank(r *result.Result) check.Verdict {
 
 // plainVerdict returns the words that begin a result's row, and what happened.
 func plainVerdict(r *result.Result) (verdict, summary string) {
-	if r.Verdict == check.Passed && r.Sizing != nil {
-		return "Answer", r.Summary
+	verdict, summary = plainOutcome(r)
+	if r.Incomplete {
+		verdict += ", and incomplete"
+	}
+	if len(r.Warnings) > 0 {
+		verdict += ", with " + safetext.Count(len(r.Warnings), "warning")
+	}
+	return verdict, summary
+}
+
+// plainOutcome is [plainVerdict] without the remarks that any verdict can have.
+func plainOutcome(r *result.Result) (verdict, summary string) {
+	if s := r.Sizing; r.Verdict == check.Passed && s != nil {
+		// A limit is of no use without the sentences on how far to trust it.
+		return "Answer", cmp.Or(strings.Join(s.Answer[:min(s.Summary, len(s.Answer))], " "), r.Summary)
 	}
 	if h, ok := newHeadline(r); ok && r.Verdict == check.Passed {
 		var statements []string
@@ -67,14 +95,7 @@ func plainVerdict(r *result.Result) (verdict, summary string) {
 	}
 
 	words := map[check.Verdict]string{check.Passed: "Passed", check.Failed: "Failed", check.Inconclusive: "Inconclusive"}
-	verdict = cmp.Or(words[r.Verdict], fmt.Sprint(r.Verdict))
-	if r.Incomplete {
-		verdict += ", and incomplete"
-	}
-	if len(r.Warnings) > 0 {
-		verdict += ", with " + safetext.Count(len(r.Warnings), "warning")
-	}
-	return verdict, r.Summary
+	return cmp.Or(words[r.Verdict], fmt.Sprint(r.Verdict)), r.Summary
 }
 
 // plainOrigin returns what tells a result from the others, as in "a.yaml, profile 3.10, seed 1".

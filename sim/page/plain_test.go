@@ -1,7 +1,6 @@
 package page_test
 
 import (
-	"fmt"
 	"io/fs"
 	"strings"
 	"testing"
@@ -42,5 +41,15 @@ func TestPlainVerdictsListTheWorstFirstAndCountAll(t *testing.T) {
 		"<li><b>Passed, with 1 warning</b> (a.yaml, profile 3.10, seed 57): fine</li>",
 		"<li><b>Passed</b> (a.yaml, profile 3.10, seed 0): fine</li>",
 	}, lines[3:8])
-	require.Equal(t, fmt.Sprintf("<li>and %d more</li>", len(results)-len(lines[3:len(lines)-1])), lines[len(lines)-1])
+	require.Equal(t, "<li>and 10 more</li>", lines[len(lines)-1])
+}
+
+func TestPlainVerdictsListEachFailedFileBeforeFurtherSeeds(t *testing.T) {
+	var results []*result.Result
+	for _, file := range []string{"a.yaml", "b.yaml"} {
+		for seed := range uint64(55) {
+			results = append(results, &result.Result{File: file, Profile: "3.10", Seed: seed, Verdict: check.Failed})
+		}
+	}
+	require.Contains(t, plainLines(t, results...)[4], "b.yaml")
 }
