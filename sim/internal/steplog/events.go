@@ -25,7 +25,8 @@ func (l *Log) observeLocked(e *history.Event) {
 	switch e.Kind {
 	case history.RequestSent:
 		if s := l.senderLocked(e.Search); s != nil && l.requestOfLocked(e.Search) == e.Search {
-			l.searches[e.Search] = &search{name: e.Search, step: s, groupWasPut: l.putGroups[s.namedGroup()]}
+			hasRole := len(l.Roles[s.action.Search.User]) > 0
+			l.searches[e.Search] = &search{name: e.Search, step: s, groupWasPut: l.putGroups[s.namedGroup()], hasRole: hasRole}
 		}
 	case history.RequestAnswered:
 		if s := l.searches[e.Search]; s != nil {

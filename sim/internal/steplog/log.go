@@ -11,6 +11,9 @@ import (
 // Log collects the results of a run's steps. It is safe for concurrent use. A nil Log ignores what it
 // is told.
 type Log struct {
+	// Roles has the roles of each user of the scenario. It must not change after the first event.
+	Roles map[string][]string
+
 	mu   sync.Mutex
 	zero time.Time // time 0 of the file; zero while the cluster starts
 	// lastPosition numbers the steps and both ends of each lag. Many have the same time, so their order

@@ -9,6 +9,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/internal/throttleby"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/nodestate"
 	"github.com/wlmsim/wlmsim/wlm"
@@ -21,6 +22,8 @@ type search struct {
 	status int
 	// groupWasPut means that a step had sent the group which the search names, and none had deleted it since.
 	groupWasPut bool
+	// hasRole means that the scenario gives the search's user a role.
+	hasRole bool
 	// admissions has the search's own admission, and then those of its nested and remote searches.
 	admissions []*admission
 }
@@ -28,8 +31,9 @@ type search struct {
 // admission is what one coordinator has decided about a search.
 type admission struct {
 	name, node, group string
-	lag               *lag // in which it was decided or counted, or nil
-	limited           bool // The group had a limit in the state that the search has read.
+	lag               *lag              // in which it was decided or counted, or nil
+	limited           bool              // The group had a limit in the state that the search has read.
+	by                cluster.Attribute // what that limit is per
 
 	permit      string // "permit" or "shared permit", if it has acquired one
 	held, limit int    // of that permit's bucket
@@ -48,6 +52,7 @@ func (s *search) observe(e *history.Event, h *holders, current *lag) {
 	if probe.Step(e.Kind) == probe.CoordinatorRead {
 		limited := e.Limit+e.Values.SharedLimit > 0
 		a := &admission{name: e.Search, node: e.Node, group: e.Group, lag: current, limited: limited}
+		a.by = cluster.Attribute(e.Values.By)
 		s.admissions = append(s.admissions, a)
 	} else if i := slices.IndexFunc(s.admissions, func(a *admission) bool { return a.name == e.Search }); i >= 0 {
 		s.admissions[i].observe(e, h, current)
@@ -157,6 +162,9 @@ func (a *admission) whyNoPermit(s *search) []string {
 		return []string{fmt.Sprintf("ran without a permit, because group %q is in monitor mode", a.group), join(a.holders...)}
 	case !served: // It may have failed before it reached the throttle.
 		return nil
+	case a.limited && s.lacks(a.by):
+		attribute, _ := throttleby.Lookup(a.by) // A search can lack only an attribute that is listed there.
+		return []string{fmt.Sprintf("ran without a permit; the limit is per %s, but the search has no %[1]s", attribute.Noun)}
 	case a.limited:
 		return []string{fmt.Sprintf("ran without a permit; the node skipped the limit of group %q", a.group)}
 	case ungrouped && named != "" && named != cluster.DefaultGroupID:
@@ -169,6 +177,13 @@ func (a *admission) whyNoPermit(s *search) []string {
 		return []string{"in no workload group"}
 	}
 	return []string{fmt.Sprintf("group %q has no limit", a.group)}
+}
+
+// lacks reports whether the search was sent without the user or role that a limit is per. It is false
+// for a page of a scroll, whose step need not repeat the user.
+func (s *search) lacks(by cluster.Attribute) bool {
+	sent := s.step.action.Search
+	return sent.PageOf == "" && (by == cluster.ByUsername && sent.User == "" || by == cluster.ByRole && !s.hasRole)
 }
 
 // describePart returns the clauses for a nested or remote search that was throttled or held a permit.
