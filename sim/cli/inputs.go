@@ -1,9 +1,11 @@
 package cli
 
 import (
+	"errors"
 	"os"
 
 	"github.com/wlmsim/wlmsim/sim/cli/internal/snapshot"
+	"github.com/wlmsim/wlmsim/sim/internal/ciformat"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -11,7 +13,11 @@ import (
 // parent, which has already printed the warnings. read must read through [work.readOnce].
 func (w *work) readFiles(s streams, paths, profiles []string, read scenarioReader) ([]scenarioFile, error) {
 	if !w.snapshotOnStdin {
-		return readFilesWith(s, paths, &w.strict, read, profiles...)
+		files, err := readFilesWith(s, paths, &w.strict, read, profiles...)
+		if invalid, ok := errors.AsType[invalidFilesError](err); ok {
+			err = errors.Join(err, ciformat.WriteInvalid(s.out, w.Format, invalid.files))
+		}
+		return files, err
 	}
 	file := scenarioFile{path: paths[0], named: true}
 	original, err := snapshot.Decode(file.path, s.in)
