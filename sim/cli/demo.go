@@ -6,36 +6,57 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"path/filepath"
+	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/scenarios"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/cli/internal/demo"
 )
 
 const afterDemo = `
-Next, replay the registration lag step by step:
+Next, write a report that shows each bug beside its fix:
+  wlmsim demo --out review
+Or replay the registration lag step by step:
   wlmsim examples scenarios
   wlmsim run scenarios/` + demo.LagExample + "\n"
 
 func newDemo(s streams) *cobra.Command {
-	return &cobra.Command{
+	var out string
+	c := &cobra.Command{
 		Use:   "demo",
 		Short: "Show a limit throttling searches, and four known bugs",
 		Long: `See what wlmsim does, in about ten seconds. The demo starts three nodes on this machine, and shows
 a per-user limit throttling searches. It then replays four bugs that reviewers found in the pull request
-that added throttling to OpenSearch. The demo leaves no files behind.`,
-		Example:     `  wlmsim demo`,
+that added throttling to OpenSearch. Without --out, the demo leaves no files behind.`,
+		Example: `  wlmsim demo
+
+  # Also write review/index.html, which shows each bug beside its fix
+  wlmsim demo --out review`,
 		Annotations: map[string]string{detailsKey: demoDetails},
 		RunE: func(c *cobra.Command, _ []string) error {
+			if err := makeOutputDir(out); err != nil {
+				return usageError{err}
+			}
 			err := runDemo(c.Context(), s)
+			if err == nil && out != "" {
+				err = writeReviewPage(c.Context(), s, out, c.Root().Version)
+			} else if err == nil {
+				fmt.Fprint(s.err, afterDemo)
+			}
 			if c.Context().Err() != nil {
 				return fmt.Errorf("the demo was interrupted: %w", c.Context().Err())
 			}
 			return err
 		},
 	}
+	c.Flags().StringVar(&out, "out", "",
+		"write an HTML report of the four bugs (index.html) to `DIR`, with the results and the scenario files of its runs")
+	return c
 }
 
 func runDemo(ctx context.Context, s streams) error {
@@ -55,7 +76,36 @@ func runDemo(ctx context.Context, s streams) error {
 	if err := demo.ShowReview(ctx, scenarios.FS(), s.out); err != nil {
 		return verdictError{check.Failed, err.Error()}
 	}
-	fmt.Fprint(s.err, afterDemo)
+	return nil
+}
+
+// writeReviewPage runs the examples of the review's four bugs as `wlmsim run --out dir` does, and prints
+// the path of the page. It first writes the examples into dir, so that the page's replay commands name
+// files that exist outside a clone too.
+func writeReviewPage(ctx context.Context, s streams, dir, build string) error {
+	// The text format would leave the summary of a failure out of the error, and only the error is shown.
+	args := []string{"--profile=submitted,reviewed", "--format=json", "--out=" + dir, "--"}
+	for _, name := range demo.ReviewExamples() {
+		text, err := fs.ReadFile(scenarios.FS(), name)
+		if err != nil {
+			return err
+		}
+		path := filepath.Join(dir, examplesDir, name)
+		if _, err := writeExample(s.err, path, text); err != nil {
+			return err
+		}
+		args = append(args, path)
+	}
+
+	var notes strings.Builder
+	run := newRun(streams{out: io.Discard, err: &notes})
+	run.SetArgs(args)
+	run.Version, run.SilenceErrors, run.SilenceUsage = build, true, true
+	if err := run.ExecuteContext(ctx); err != nil {
+		fmt.Fprint(s.err, notes.String())
+		return err
+	}
+	safetext.Printf(s.out, "\nTo see each bug beside its fix, open %s in a browser.\n", filepath.Join(dir, "index.html"))
 	return nil
 }
 

@@ -102,17 +102,9 @@ func writeExamples(notes io.Writer, dir string) error {
 	written, total := 0, 0
 	err := eachExample(func(name string, text []byte) error {
 		total++
-		target := filepath.Join(dir, name)
-		existing, err := os.ReadFile(target)
-		if errors.Is(err, fs.ErrNotExist) {
+		created, err := writeExample(notes, filepath.Join(dir, name), text)
+		if created {
 			written++
-			if err := os.MkdirAll(filepath.Dir(target), 0o777); err != nil {
-				return err
-			}
-			return createText(target, text)
-		}
-		if err == nil && !bytes.Equal(existing, text) {
-			safetext.Printf(notes, "kept %s, which differs from the built-in example\n", target)
 		}
 		return err
 	})
@@ -128,6 +120,22 @@ func writeExamples(notes io.Writer, dir string) error {
 	safetext.Printf(notes, "wrote %d of %d examples to %s%s; next: %s\n",
 		written, total, dir, existed, result.Command("run", first))
 	return nil
+}
+
+// writeExample writes the text of an example to target, unless that file exists. If the existing file
+// has another text, a note says so.
+func writeExample(notes io.Writer, target string, text []byte) (created bool, err error) {
+	existing, err := os.ReadFile(target)
+	if errors.Is(err, fs.ErrNotExist) {
+		if err := os.MkdirAll(filepath.Dir(target), 0o777); err != nil {
+			return false, err
+		}
+		return true, createText(target, text)
+	}
+	if err == nil && !bytes.Equal(existing, text) {
+		safetext.Printf(notes, "kept %s, which differs from the built-in example\n", target)
+	}
+	return false, err
 }
 
 // exampleHint takes a path that does not exist. If the path looks like a built-in example or a

@@ -1,0 +1,45 @@
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/internal/testenv"
+)
+
+func TestDemoPageCanBeReplayedWithoutAClone(t *testing.T) {
+	testenv.Slow(t)
+	dir := t.TempDir()
+	require.Contains(t, runManualCommand(t, dir, "wlmsim demo --out review"), filepath.Join("review", "index.html"))
+	require.FileExists(t, filepath.Join(dir, "review", "index.html"))
+
+	var replays []string
+	replay := regexp.MustCompile(`"repeat": ?"(wlmsim run [^"]*)"`)
+	require.NoError(t, filepath.WalkDir(dir, func(path string, _ os.DirEntry, err error) error {
+		if err != nil || filepath.Base(path) != "result.json" {
+			return err
+		}
+		text, err := os.ReadFile(path)
+		if m := replay.FindSubmatch(text); m != nil {
+			replays = append(replays, string(m[1]))
+		}
+		return err
+	}))
+	require.Len(t, replays, 8)
+	for _, command := range replays {
+		require.FileExists(t, filepath.Join(dir, strings.Fields(command)[2]))
+	}
+	require.Contains(t, runManualCommand(t, dir, replays[0]), "passed")
+}
+
+func TestDemoChecksItsOutputDirectoryFirst(t *testing.T) {
+	code, stdout, stderr := command("demo", "--out", filepath.Join("demo.go", "review"))
+	require.Equal(t, 2, code)
+	require.Empty(t, stdout)
+	require.Contains(t, stderr, "want a writable directory")
+}
