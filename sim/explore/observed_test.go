@@ -44,6 +44,6 @@ func TestObservedValuesAreWrittenAsExpressionsReadThem(t *testing.T) {
 func TestUnobservedNameInExpectSuggestsObserve(t *testing.T) {
 	for _, rest := range []string{"expect: [stats.g.total_throttled == 1]", "  observe: {held: permits.m1.g.held}\nexpect: [b == 429]"} {
 		_, err := scenario.Parse("x.yaml", []byte(twoSearches+rest))
-		require.ErrorContains(t, err, "add it to explore.observe, which replaces the default names")
+		require.ErrorContains(t, err, "name it under explore, as in observe: {n: stats.GROUP.total_throttled}")
 	}
 }

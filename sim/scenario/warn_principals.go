@@ -159,8 +159,8 @@ func (c *principalCheck) warnings() (warnings []Warning) {
 		if g.reached && !g.charged && !g.mayBeCharged {
 			warnings = append(warnings, c.file.warning(g.path,
 				"the limit of group %q throttles nothing%s: it is per %s, but the group's searches have no %[3]s; "+
-					"give them one, or set by: group",
-				name, g.period(), g.by.Key))
+					"set by: group, or give them one, as in %[4]s",
+				name, g.period(), g.by.Key, principalExample(g.by.Key)))
 		}
 	}
 
@@ -176,4 +176,13 @@ func (c *principalCheck) warnings() (warnings []Warning) {
 
 	slices.SortFunc(warnings, func(a, b Warning) int { return cmp.Compare(a.Message, b.Message) })
 	return warnings
+}
+
+// principalExample shows how a search gets the attribute that a limit is per. Neither "username" nor
+// "role" is a key of a search, so advice that only names the attribute leads to an unknown key.
+func principalExample(attribute string) string {
+	if attribute == string(cluster.ByRole) {
+		return "user: alice, with users: {alice: [analyst]} at the top level"
+	}
+	return "user: alice"
 }

@@ -60,7 +60,7 @@ func (w *world) majorityRuns(names []string) bool {
 }
 
 const gaveUpNote = "after its timeout or cancellation, a search stopped waiting for a node that did not respond. " +
-	"OpenSearch would keep waiting, and hold the permit meanwhile. To simulate that, set cluster: {failure_detection: opensearch}"
+	"OpenSearch would keep waiting, and hold the permit meanwhile. To simulate that, set failure_detection: opensearch under cluster"
 
 // sawGiveUp is called when a search on this node stops waiting for a silent data node.
 func (inc *incarnation) sawGiveUp() {
