@@ -8,13 +8,13 @@ import { pathToFileURL } from 'node:url';
 import { chromium } from 'playwright-core';
 
 const [wlmsim, executablePath, guide, path] = process.argv.slice(2);
-const command = readFileSync(guide, 'utf8').replaceAll('\\\n', '').match(/^wlmsim (run .*--out review .*)/m);
+const command = readFileSync(guide, 'utf8').replaceAll('\\\n', '').match(/^wlmsim (demo --out review)$/m);
 if (!command) throw new Error(`${guide} has no command with --out review`);
 
 const directory = mkdtempSync(join(tmpdir(), 'wlmsim-'));
 const browser = await chromium.launch({ executablePath, args: ['--no-sandbox'] });
 try {
-  for (const args of ['examples scenarios', command[1]]) execFileSync(wlmsim, args.split(/ +/), { cwd: directory });
+  execFileSync(wlmsim, command[1].split(/ +/), { cwd: directory });
   const page = await browser.newPage({ viewport: { width: 1280, height: 900 } });
   await page.goto(pathToFileURL(join(directory, 'review', 'index.html')).href);
   const height = await page.locator('.side-by-side').last().evaluate((table) => table.getBoundingClientRect().bottom + 12);
