@@ -201,3 +201,13 @@ func TestFailingScheduleMarksTheViolatingStep(t *testing.T) {
 	require.Regexp(t, fmt.Sprintf(`\b%d\b.* second .*\n.* no counters\n +│ +✕ violates invariant rejection_attribution\n`, violation.Step), printed(t, r))
 	require.Equal(t, 1, strings.Count(printed(t, r), "✕"))
 }
+
+func TestFollowingTheNoteAboutAFullQueueEndsIt(t *testing.T) {
+	const actors = "actors: {a: [{search: a, takes: 1s}], b: [{search: b, takes: 1s}], c: [{search: c, takes: 1s}]}}"
+	notes := func(text string) []result.Warning { return run(t, parse(t, text), explore.Options{Schedules: 1}).Notes }
+
+	tooLarge := notes("cluster: {workers: 1, queue: 1}\nexplore: {node: m1, actors: {a: [{search: a}], b: [{search: b}], c: [{search: c}]}}")
+	require.Len(t, tooLarge, 1)
+	require.Contains(t, tooLarge[0].Message, "also reduce the cluster to at most 5 nodes")
+	require.Empty(t, notes("cluster: {workers: 1, queue: 1, managers: 1, data: 1}\nexplore: {"+actors))
+}
