@@ -74,6 +74,15 @@ func TestAnswerClaimsOnlyWhatWasSized(t *testing.T) {
 			[]string{`a single coordinating node for load "web"`}, []string{"receives all searches"},
 		},
 		{
+			"only a small load rules that node out", sameUsers + "\n  small: {group: shop, users: 2, burst: 1, via: [c2, c3]}", []string{shop}, "10",
+			[]string{`a single coordinating node for load "small"`}, []string{"receives all searches"},
+		},
+		{
+			"only the goal that the worst case lacks needs the limit",
+			perUserShop + "load:\n  web: {group: shop, users: 2, burst: 12, via: d1}\n  etl: {group: shop, user: etl, burst: 1}",
+			[]string{"user-2.throttled < 2%", "etl.throttled < 2%"}, "6", nil, []string{"too high"},
+		},
+		{
 			"the limit still restrains a noisy user", noisyUser, []string{web}, "7",
 			[]string{`assumes a single busy user for load "web"`, "--set=groups.shop.by=group", "it counts all searches of a group"},
 			[]string{`omit "by"`, "should grow"},
@@ -85,11 +94,11 @@ func TestAnswerClaimsOnlyWhatWasSized(t *testing.T) {
 		},
 		{
 			"the worst case lacks the goal's user", noisyUser, []string{"user-2.throttled < 2%"}, "1",
-			[]string{"only if the users are as evenly active as in the file"}, []string{"probably", "no value tried", "too high"},
+			[]string{"over the users and nodes as evenly as in the file"}, []string{"probably", "no value tried", "too high"},
 		},
 		{
 			"the worst case still applies to the other goals", noisyUser, []string{web, "user-2.throttled < 10%"}, "7",
-			[]string{`assumes a single busy user for load "web"`, "as evenly active"}, []string{"probably"},
+			[]string{`assumes a single busy user for load "web"`, "as evenly as in the file"}, []string{"probably"},
 		},
 		{
 			"no limit is enough in the worst case", protectedUsers, []string{"web.p95 < 150ms", web}, "1",
@@ -277,4 +286,7 @@ load: {app: {group: app, index: app-2027.01.03, burst: 1}}`
 		rule := answer(t, writeFile(t, fmt.Sprintf(file, other)), goal("app.throttled < 2%")).Sizing.Requests[3]
 		require.Contains(t, string(rule.Body), `"index_pattern":["`+want+`"]`)
 	}
+
+	undated := strings.ReplaceAll(fmt.Sprintf(file, "shop"), "app-2027.01.03", "app_")
+	require.Contains(t, string(answer(t, writeFile(t, undated), goal("app.throttled < 2%")).Sizing.Requests[3].Body), `["app_*"]`)
 }

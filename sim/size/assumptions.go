@@ -62,14 +62,14 @@ func (q *Question) mergeUsers(f *scenario.File) {
 //
 // It finds those loads in the original scenario, q.file, because [Question.mergeUsers] may have changed f.
 func (q *Question) pinToOneNode(f *scenario.File) {
-	nodes := q.nodesUp(f)
-	node := q.namedCoordinator()
-	if !slices.Contains(nodes, node) {
-		node = nodes[len(nodes)-1]
-	}
+	nodes, named := q.nodesUp(f), q.namedCoordinator()
 	for i, l := range q.file.Load {
-		if q.assumesNodes(l) {
-			f.Load[i].Via = scenario.Via{Word: node}
+		switch {
+		case !q.assumesNodes(l):
+		case slices.Contains(nodes, named) && !listsOnlyOtherNodes(l.Via, named):
+			f.Load[i].Via = scenario.Via{Word: named}
+		default:
+			f.Load[i].Via = scenario.Via{Word: nodes[len(nodes)-1]}
 		}
 	}
 }
@@ -79,18 +79,12 @@ func (q *Question) nodesUp(f *scenario.File) []string {
 }
 
 // namedCoordinator returns a node to which the file sends all searches of a sized load, or "" if there is none.
-// That node is the worst choice for the other loads, unless the file says that they do not use it. The node of a
-// load with guessed users comes first, because such a load shares its buckets with the other loads of that kind.
+// That node is the worst choice for the other loads. The node of a load with guessed users comes first, because
+// such a load shares its buckets with the other loads of that kind.
 func (q *Question) namedCoordinator() (node string) {
 	nodes := q.nodesUp(q.file.Filled())
 	for _, l := range q.file.Load {
 		if !slices.Contains(nodes, l.Via.Word) || !q.sizesLoad(l.Name) {
-			continue
-		}
-		avoidsNode := func(other scenario.Load) bool {
-			return listsOnlyOtherNodes(other.Via, l.Via.Word) && q.assumesNodes(other)
-		}
-		if slices.ContainsFunc(q.file.Load, avoidsNode) {
 			continue
 		}
 		if q.assumesUsers(l) {
@@ -101,6 +95,7 @@ func (q *Question) namedCoordinator() (node string) {
 	return node
 }
 
+// listsOnlyOtherNodes reports whether a via lists its nodes, and so rules out the given one.
 func listsOnlyOtherNodes(via scenario.Via, node string) bool {
 	listsNodes := len(via.Nodes)+len(via.Weights) > 0
 	return listsNodes && !slices.Contains(via.Nodes, node) && via.Weights[node] == 0
@@ -122,7 +117,14 @@ func (q *Question) describeSingleNode(loads []string) string {
 		onNode := slices.Contains(loads, l.Name) || (node != "" && l.Via.Word == node)
 		return q.sizesLoad(l.Name) && !onNode
 	}
+	rulesOutNode := func(l scenario.Load) bool { return slices.Contains(loads, l.Name) && listsOnlyOtherNodes(l.Via, node) }
 	switch {
+	case node != "" && slices.ContainsFunc(q.file.Load, rulesOutNode): // The loads may end up on different nodes.
+		var phrases []string
+		for _, name := range loads {
+			phrases = append(phrases, fmt.Sprintf("a single coordinating node for load %q", name))
+		}
+		return joinWords(phrases, "and")
 	case !slices.ContainsFunc(q.file.Load, usesOtherNodes):
 		return "a single coordinating node that receives all searches"
 	case node == "":

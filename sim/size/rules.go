@@ -96,10 +96,10 @@ func widestPattern(c *scenario.Cluster, index string) string {
 	if wide == index {
 		return index
 	}
-	narrow := strings.TrimSuffix(index[:len(wide)], "*") + "*"
-	isOtherSeries := func(other string) bool { return indexseries.Name(other) != indexseries.Name(index) }
+	narrow := strings.TrimSuffix(index[:min(len(wide), len(index))], "*") + "*"
+	isUnrelated := func(other string) bool { return indexseries.Name(other) != indexseries.Name(index) }
 	for _, pattern := range []string{wide, narrow} {
-		if !slices.ContainsFunc(c.Resolve(pattern), isOtherSeries) {
+		if !slices.ContainsFunc(c.Resolve(pattern), isUnrelated) {
 			return pattern
 		}
 	}

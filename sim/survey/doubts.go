@@ -34,14 +34,14 @@ func checkChosenLoggers(chosen []string, loggers searchlog.LoggerCounts) error {
 			found = "The log has " + listLoggers(slices.Concat(loggers.Describe()))
 		}
 		return fmt.Errorf("--logger %q: no record of this logger looks like a search. %s. If the logger or the duration is in a column that was not read, "+
-			"pass --field logger=COLUMN or --field duration=COLUMN. A record with a path counts only if that is OpenSearch's, such as /logs/_search", name, found)
+			"pass --field logger=COLUMN or --field duration=COLUMN. A record with a path counts only if that is OpenSearch's, such as /logs/_search, so remove any other path from the log", name, found)
 	}
 	return nil
 }
 
 // noteLoggers says whose records count as searches, in all files together. That is a doubt unless the user has
-// chosen the loggers.
-func (r *Requests) noteLoggers(loggers searchlog.LoggerCounts, files []logFile) {
+// chosen the loggers, or paths identify the searches. skippedLoggers is true if records were skipped for their logger.
+func (r *Requests) noteLoggers(loggers searchlog.LoggerCounts, files []logFile, skippedLoggers bool) {
 	counted, leftOut := loggers.Describe()
 	text := "the records of these loggers count as searches: " + listLoggers(counted)
 	if leftOut != nil {
@@ -70,6 +70,8 @@ func (r *Requests) noteLoggers(loggers searchlog.LoggerCounts, files []logFile) 
 		if d.TooMuchLoadIf != "" { // That also covers records without a duration.
 			return
 		}
+	case skippedLoggers:
+		addLine(&r.read, "%s", text)
 	}
 	for _, f := range files {
 		r.noteUnseenLoggers(f.Log)

@@ -220,6 +220,7 @@ func TestDoubtsHaveEveryRecordThatMayBeMisread(t *testing.T) {
 			admin + records(9, `"logger":"cache","user":"ann","took_ms":0`),
 			`brief records .* LITTLE.* MUCH$`,
 		},
+		{"writes of another logger", admin + records(2, `"logger":"indexer","user":"ann","path":"/a/_bulk"`), `^$`},
 		{
 			"three units",
 			records(1, `"took_ms":120`) + records(1, `"duration_s":0.9`) + records(1, `"duration_us":900`),
@@ -241,4 +242,9 @@ func TestDoubtAboutTheUnitOfOneFileSaysThatTheFlagAppliesToAll(t *testing.T) {
 	seconds := strings.ReplaceAll(records(3, `"took":0.377`), "T10", "T11")
 	require.NotContains(t, doubtsOf(importFiles(t, seconds))[0], "all files")
 	require.Contains(t, doubtsOf(importFiles(t, records(3, `"took":377`), seconds))[0], "applies to all files")
+}
+
+func TestLoggerThatIsSkippedWithoutADoubtIsStillNamed(t *testing.T) {
+	log := records(2, `"logger":"access","path":"/a/_search","took_ms":900`) + records(3, `"logger":"auth","userId":"ann"`)
+	require.Contains(t, strings.Join(readLog(t, log).Replay(nil, "").Read, " "), `left out: "auth" (3 records)`)
 }

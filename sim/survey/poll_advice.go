@@ -1,7 +1,6 @@
 package survey
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -20,9 +19,7 @@ func (d *Draft) noteThrottledShares(scale float64) {
 	shares := map[string]float64{}
 	for _, g := range d.cluster.Groups {
 		if throttled := float64(d.cluster.throttled[g.Name]); throttled > 0 {
-			// If the import cannot tell which searches are the group's, its completed tasks stand in for them.
-			ran := cmp.Or(scale*d.trafficByGroup[g.Name], d.cluster.Watched.Seconds()*d.cluster.groupTasks[g.ID])
-			shares[g.Name] = significant(throttled / (throttled + ran))
+			shares[g.Name] = significant(throttled / (throttled + scale*d.trafficByGroup[g.Name]))
 		}
 	}
 	if len(shares) > 0 {
