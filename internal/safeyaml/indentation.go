@@ -1,8 +1,10 @@
 package safeyaml
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,7 +17,8 @@ var keyPattern = regexp.MustCompile(`^( *)(- +)?(\w[\w.-]*):( .*)?$`)
 // line is a line of text that is neither blank nor a comment.
 type line struct {
 	number int
-	key    string // key is "" if the line does not begin with a key. The fields below are then zero.
+	isItem bool   // isItem is true if the line begins with the dash of a list item.
+	key    string // key is "" if the line does not begin with a key.
 	value  string // value is the text after the key, without a comment.
 	// indent counts the leading spaces, and keyOffset also the dash of a list item.
 	indent, keyOffset int
@@ -30,18 +33,19 @@ func contentLines(text string) (lines []line) {
 		if content := strings.TrimSpace(raw); content == "" || content[0] == '#' {
 			continue
 		}
-		l := line{number: number}
+		indent := len(raw) - len(strings.TrimLeft(raw, " "))
+		l := line{number: number, isItem: strings.HasPrefix(raw[indent:], "- "), indent: indent, keyOffset: indent}
 		if m := keyPattern.FindStringSubmatch(strings.TrimRight(raw, "\r\n")); m != nil {
 			value, _, _ := strings.Cut(m[4], " #")
 			l.key, l.value = m[3], strings.TrimSpace(value)
-			l.indent, l.keyOffset = len(m[1]), len(m[1])+len(m[2])
+			l.keyOffset += len(m[2])
 		}
 		lines = append(lines, l)
 	}
 	return lines
 }
 
-// blameIndentation replaces a syntax error that comes from two consecutive keys that do not line up, and
+// blameIndentation replaces a syntax error that comes from keys or list items that do not line up, and
 // returns any other error as it is.
 //
 // If the lower key is indented further, YAML joins its line to the value above, and the parser blames a
@@ -56,21 +60,33 @@ func blameIndentation(err error, text []byte) error {
 	if e.Message == unexpectedText {
 		i--
 	}
-	if i < 0 || i+1 >= len(lines) || lines[i].key == "" || lines[i+1].key == "" {
+	if i < 0 || i+1 >= len(lines) {
 		return err
 	}
 
 	upper, lower := lines[i], lines[i+1]
+	if lower.isItem && e.Message == unexpectedText && e.Column <= lower.indent+1 {
+		return cmp.Or(blameItem(lines[:i+1], lower, lines[i+2:]), err)
+	}
+	if lower.key == "" || upper.key == "" && !upper.isItem {
+		return err
+	}
 	valueHasColon := strings.Contains(upper.value+" ", ": ")
 	joinsValue := e.Message == unexpectedColon && upper.value != "" && !valueHasColon && lower.indent > upper.keyOffset
-	startsBadly := e.Message == unexpectedText && e.Column <= lower.keyOffset+len(lower.key)+1 && lower.keyOffset != upper.keyOffset
+	startsBadly := e.Message == unexpectedText && e.Column <= lower.keyOffset+len(lower.key)+1 &&
+		(upper.key == "" || lower.keyOffset != upper.keyOffset)
 	if !joinsValue && !startsBadly {
 		return err
 	}
 
 	wrong, other := lower, upper
-	if upperHasMoved(lines[:i], upper, lower, lines[i+2:]) {
+	if upper.key != "" && upperHasMoved(lines[:i], upper, lower, lines[i+2:]) {
 		wrong, other = upper, lower
+	} else if startsBadly {
+		var found bool
+		if other, found = nearestOpenKey(lines[:i+1], lower); !found {
+			return err
+		}
 	}
 	message := fmt.Sprintf("wrong indentation: key %q starts in column %d, but key %q on line %d starts in column %d; "+
 		"line up the keys that belong together", wrong.key, wrong.keyOffset+1, other.key, other.number, other.keyOffset+1)
@@ -78,6 +94,50 @@ func blameIndentation(err error, text []byte) error {
 		message += ", or quote the text if this line continues it"
 	}
 	return &Error{Line: wrong.number, Column: wrong.keyOffset + 1, Message: message}
+}
+
+// nearestOpenKey returns the earlier key that a misplaced key most likely belongs beside. Of the keys whose blocks
+// are still open, that is the one in the nearest column. It returns false if the key is in such a column already.
+func nearestOpenKey(before []line, misplaced line) (nearest line, found bool) {
+	distance := func(l line) int { return max(l.keyOffset-misplaced.keyOffset, misplaced.keyOffset-l.keyOffset) }
+	innermost := math.MaxInt
+	for _, l := range slices.Backward(before) {
+		if l.key == "" || l.keyOffset >= innermost {
+			continue
+		}
+		innermost = l.keyOffset
+		if !found || distance(l) <= distance(nearest) {
+			nearest, found = l, true
+		}
+	}
+	return nearest, found && distance(nearest) > 0
+}
+
+// blameItem returns the error for a list item whose dash does not line up with that of the previous item, or nil if
+// there is no such item. The first item of a list gets the blame if the later items agree with each other.
+func blameItem(before []line, item line, after []line) error {
+	for i, previous := range slices.Backward(before) {
+		if !previous.isItem && previous.indent < item.indent {
+			break // This line contains the item, so any earlier item is in another list.
+		}
+		if !previous.isItem {
+			continue
+		}
+		if previous.indent == item.indent {
+			break
+		}
+
+		wrong, other := item, previous
+		isFirst := i > 0 && before[i-1].opensBlock()
+		nextAgrees := len(after) > 0 && after[0].isItem && after[0].indent == item.indent
+		if isFirst && (nextAgrees || previous.indent%2 > item.indent%2) {
+			wrong, other = previous, item
+		}
+		message := fmt.Sprintf("wrong indentation: this list item starts in column %d, but the item on line %d starts in column %d; "+
+			"line up the items that belong together", wrong.indent+1, other.number, other.indent+1)
+		return &Error{Line: wrong.number, Column: wrong.indent + 1, Message: message}
+	}
+	return nil
 }
 
 // upperHasMoved guesses which of two consecutive keys that do not line up is misplaced, from the lines
@@ -89,6 +149,8 @@ func upperHasMoved(before []line, upper, lower line, after []line) bool {
 	previous := before[len(before)-1]
 	nextIsAt := func(offset int) bool { return len(after) > 0 && after[0].key != "" && after[0].keyOffset == offset }
 	switch {
+	case previous.key != "" && !previous.opensBlock() && previous.keyOffset == upper.keyOffset: // Two keys agree.
+		return false
 	case upper.indent%2 != lower.indent%2: // Nearly all files indent by an even number of spaces.
 		return upper.indent%2 == 1
 	case lower.opensBlock() && nextIsAt(lower.keyOffset): // The lower key has moved in among its own children.

@@ -1,12 +1,14 @@
 package cli
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"strings"
 
@@ -94,6 +96,9 @@ func writeReviewPage(ctx context.Context, s streams, dir, build string) error {
 		if _, err := writeExample(s.err, path, text); err != nil {
 			return err
 		}
+		if kept, err := os.ReadFile(path); err == nil && !bytes.Equal(kept, text) {
+			fmt.Fprintln(s.err, "the report runs your version of that file. To see the built-in example instead, delete the file and run this again")
+		}
 		args = append(args, path)
 	}
 
@@ -105,7 +110,8 @@ func writeReviewPage(ctx context.Context, s streams, dir, build string) error {
 		fmt.Fprint(s.err, notes.String())
 		return err
 	}
-	safetext.Printf(s.out, "\nTo see each bug beside its fix, open %s in a browser.\n", filepath.Join(dir, "index.html"))
+	fmt.Fprintln(s.out)
+	safetext.Printf(s.out, "To see each bug beside its fix, open %s in a browser.\n", filepath.Join(dir, "index.html"))
 	return nil
 }
 

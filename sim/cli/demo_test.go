@@ -15,7 +15,8 @@ import (
 func TestDemoPageCanBeReplayedWithoutAClone(t *testing.T) {
 	testenv.Slow(t)
 	dir := t.TempDir()
-	require.Contains(t, runManualCommand(t, dir, "wlmsim demo --out review"), filepath.Join("review", "index.html"))
+	require.Contains(t, runManualCommand(t, dir, "wlmsim demo --out review"),
+		"\n\nTo see each bug beside its fix, open "+filepath.Join("review", "index.html"))
 	require.FileExists(t, filepath.Join(dir, "review", "index.html"))
 
 	var replays []string

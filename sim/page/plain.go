@@ -32,8 +32,11 @@ func writePlainVerdicts(page *bytes.Buffer, results []*result.Result) {
 	rows := plainOrder(results)
 	for _, r := range rows[:min(len(rows), maxPlainRows)] {
 		verdict, summary := plainVerdict(r)
+		if r.Sizing == nil { // The warnings come last in an answer, and must not be cut off.
+			summary = shortened(summary)
+		}
 		fmt.Fprintf(page, "<li><b>%s</b> (%s): %s</li>\n",
-			html.EscapeString(verdict), html.EscapeString(plainOrigin(r)), html.EscapeString(shortened(summary)))
+			html.EscapeString(verdict), html.EscapeString(plainOrigin(r)), html.EscapeString(summary))
 	}
 	if omitted := len(rows) - maxPlainRows; omitted > 0 {
 		fmt.Fprintf(page, "<li>and %s more</li>\n", safetext.Thousands(omitted))

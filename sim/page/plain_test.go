@@ -53,3 +53,9 @@ func TestPlainVerdictsListEachFailedFileBeforeFurtherSeeds(t *testing.T) {
 	}
 	require.Contains(t, plainLines(t, results...)[4], "b.yaml")
 }
+
+func TestPlainAnswerOfSizeKeepsItsWarnings(t *testing.T) {
+	answer := []string{"Start with node_limit 3.", strings.Repeat("long ", 200), "Warning: far off.", "A detail."}
+	lines := plainLines(t, &result.Result{File: "a.yaml", Verdict: check.Passed, Sizing: &result.Sizing{Answer: answer, Summary: 3}})
+	require.Regexp(t, `Start with node_limit 3\. .* Warning: far off\.</li>$`, lines[3])
+}

@@ -65,11 +65,17 @@ func TestShiftedLineIsBlamedOnItsIndentation(t *testing.T) {
 
 func TestOnlyMisalignedKeysAreBlamedOnIndentation(t *testing.T) {
 	for text, want := range map[string]string{
-		"steps:\n  - at: 1s\n    search: a\n      takes: 3s": `4:7: wrong indentation: key "takes" starts in column 7, but key "search" on line 3 starts in column 5`,
-		"seed: 1 # a: b\r\n\r\n# c\r\n  profile: x\r\n":      `4:3: wrong indentation: key "profile"`,
-		"about: It is slow, so\n  beware: it takes long":     "or quote the text if this line continues it",
-		"about: Beware: slow\n  seed: 1":                     "unexpected colon",
-		"groups:\n  g: \"a\" b":                              "unexpected text",
+		"steps:\n  - at: 1s\n    search: a\n      takes: 3s":          `4:7: wrong indentation: key "takes" starts in column 7, but key "search" on line 3 starts in column 5`,
+		"seed: 1 # a: b\r\n\r\n# c\r\n  profile: x\r\n":               `4:3: wrong indentation: key "profile"`,
+		"about: It is slow, so\n  beware: it takes long":              "or quote the text if this line continues it",
+		"groups:\n  g:\n    node_limit: 1\n steps: []":                `4:2: wrong indentation: key "steps" starts in column 2, but key "groups" on line 1`,
+		"steps:\n  - {search: a}\n expect: []":                        `3:2: wrong indentation: key "expect" starts in column 2, but key "steps" on line 1`,
+		"steps:\n  - {search: a}\n  expect: []":                       `3:3: wrong indentation: key "expect" starts in column 3, but key "steps" on line 1`,
+		"steps:\n  - {search: a}\n   - {search: b}":                   "3:4: wrong indentation: this list item starts in column 4, but the item on line 2",
+		"steps:\n    - {search: a}\n  - {search: b}\n  - {search: c}": "2:5: wrong indentation: this list item",
+		"cluster:\n   data: 2\n   queue: 3\n    workers: 4":           `4:5: wrong indentation: key "workers"`,
+		"about: Beware: slow\n  seed: 1":                              "unexpected colon",
+		"groups:\n  g: \"a\" b":                                       "unexpected text",
 	} {
 		_, err := scenario.Parse("f.yaml", []byte(text))
 		require.ErrorContains(t, err, want, text)

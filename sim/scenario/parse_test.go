@@ -219,7 +219,7 @@ func TestGroupsAreConvertedToCommands(t *testing.T) {
 func TestCommonGuessesNameTheRightKey(t *testing.T) {
 	for file, want := range map[string]string{
 		"steps: [{at: 1s, heal: all}]":                             `unknown key "heal": use end`,
-		"steps: [{at: 1s, search: a, role: r}]":                    "users: {alice: [analyst]} at the top level",
+		"steps: [{at: 1s, search: a, role: r}]":                    "alice: [analyst] under the top-level key users",
 		"steps: [{at: 1s, search: a, node: d1}]":                   `unknown key "node": use via`,
 		"load: {l: {burst: 2, retries: 3}}":                        `unknown key "retries": use retry`,
 		"load: {l: {burst: 2, retry: {attempts: 2, backoff: 1s}}}": `unknown key "backoff": use wait`,

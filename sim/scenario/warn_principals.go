@@ -182,7 +182,7 @@ func (c *principalCheck) warnings() (warnings []Warning) {
 // "role" is a key of a search, so advice that only names the attribute leads to an unknown key.
 func principalExample(attribute string) string {
 	if attribute == string(cluster.ByRole) {
-		return "user: alice, with users: {alice: [analyst]} at the top level"
+		return "user: alice, with alice: [analyst] under the top-level key users"
 	}
 	return "user: alice"
 }
