@@ -34,7 +34,7 @@ test('a reproduced bug is named', async () => {
 
 test('the answer of size is not called passed', async () => {
   const { rows, text } = await open('size');
-  assert.match(rows[0], /^Answer .*node_limit\D+3/);
+  assert.match(rows[0], /^Answer\b.*node_limit\D+3/);
   assert.doesNotMatch(text, /passed/i);
 });
 
