@@ -100,44 +100,48 @@ func blameIndentation(err error, text []byte) error {
 // are still open, that is the one in the nearest column. It returns false if the key is in such a column already.
 func nearestOpenKey(before []line, misplaced line) (nearest line, found bool) {
 	distance := func(l line) int { return max(l.keyOffset-misplaced.keyOffset, misplaced.keyOffset-l.keyOffset) }
+	// A key with children is likelier to be an outer one, which decides between two columns that are equally near.
+	hasChildren := misplaced.opensBlock() || strings.HasPrefix(misplaced.value, "[") || strings.HasPrefix(misplaced.value, "{")
 	innermost := math.MaxInt
 	for _, l := range slices.Backward(before) {
 		if l.key == "" || l.keyOffset >= innermost {
 			continue
 		}
 		innermost = l.keyOffset
-		if !found || distance(l) <= distance(nearest) {
+		if !found || distance(l) < distance(nearest) || (distance(l) == distance(nearest) && hasChildren) {
 			nearest, found = l, true
 		}
 	}
 	return nearest, found && distance(nearest) > 0
 }
 
-// blameItem returns the error for a list item whose dash does not line up with that of the previous item, or nil if
-// there is no such item. The first item of a list gets the blame if the later items agree with each other.
+// blameItem returns the error for a list item whose dash does not line up with the nearest list that is still open,
+// or nil if there is no such list. The first item of a list gets the blame if the later items agree with each other.
 func blameItem(before []line, item line, after []line) error {
-	for i, previous := range slices.Backward(before) {
-		if !previous.isItem && previous.indent < item.indent {
-			break // This line contains the item, so any earlier item is in another list.
+	distance := func(l line) int { return max(l.indent-item.indent, item.indent-l.indent) }
+	nearest, innermost := -1, math.MaxInt
+	for i, l := range slices.Backward(before) {
+		if l.isItem && l.indent <= innermost && (nearest < 0 || distance(l) < distance(before[nearest])) {
+			nearest = i
 		}
-		if !previous.isItem {
-			continue
-		}
-		if previous.indent == item.indent {
+		innermost = min(innermost, l.indent)
+		if !l.isItem && l.indent == 0 { // Any earlier list belongs to another key of the top level.
 			break
 		}
-
-		wrong, other := item, previous
-		isFirst := i > 0 && before[i-1].opensBlock()
-		nextAgrees := len(after) > 0 && after[0].isItem && after[0].indent == item.indent
-		if isFirst && (nextAgrees || previous.indent%2 > item.indent%2) {
-			wrong, other = previous, item
-		}
-		message := fmt.Sprintf("wrong indentation: this list item starts in column %d, but the item on line %d starts in column %d; "+
-			"line up the items that belong together", wrong.indent+1, other.number, other.indent+1)
-		return &Error{Line: wrong.number, Column: wrong.indent + 1, Message: message}
 	}
-	return nil
+	if nearest < 0 || distance(before[nearest]) == 0 {
+		return nil
+	}
+
+	wrong, other := item, before[nearest]
+	isFirst := nearest > 0 && before[nearest-1].opensBlock()
+	nextAgrees := len(after) > 0 && after[0].isItem && after[0].indent == item.indent
+	if isFirst && (nextAgrees || other.indent%2 > item.indent%2) {
+		wrong, other = other, wrong
+	}
+	message := fmt.Sprintf("wrong indentation: this list item starts in column %d, but the item on line %d starts in column %d; "+
+		"line up the items that belong together", wrong.indent+1, other.number, other.indent+1)
+	return &Error{Line: wrong.number, Column: wrong.indent + 1, Message: message}
 }
 
 // upperHasMoved guesses which of two consecutive keys that do not line up is misplaced, from the lines

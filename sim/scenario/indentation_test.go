@@ -74,6 +74,8 @@ func TestOnlyMisalignedKeysAreBlamedOnIndentation(t *testing.T) {
 		"steps:\n  - {search: a}\n   - {search: b}":                   "3:4: wrong indentation: this list item starts in column 4, but the item on line 2",
 		"steps:\n    - {search: a}\n  - {search: b}\n  - {search: c}": "2:5: wrong indentation: this list item",
 		"cluster:\n   data: 2\n   queue: 3\n    workers: 4":           `4:5: wrong indentation: key "workers"`,
+		"steps:\n  - at: 1s\n    search: a\n  takes: 3s":              `key "takes" starts in column 3, but key "search" on line 3`,
+		"steps:\n  - search: a\n    via:\n      - d1\n   - search: b": "5:4: wrong indentation: this list item starts in column 4, but the item on line 2",
 		"about: Beware: slow\n  seed: 1":                              "unexpected colon",
 		"groups:\n  g: \"a\" b":                                       "unexpected text",
 	} {

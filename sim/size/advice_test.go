@@ -75,7 +75,17 @@ func TestAnswerClaimsOnlyWhatWasSized(t *testing.T) {
 		},
 		{
 			"only a small load rules that node out", sameUsers + "\n  small: {group: shop, users: 2, burst: 1, via: [c2, c3]}", []string{shop}, "10",
-			[]string{`a single coordinating node for load "small"`}, []string{"receives all searches"},
+			[]string{"receives all searches"}, nil,
+		},
+		{
+			"a named user's node does not separate the guessed loads",
+			strings.Replace(sameUsers, "via: c1", "via: [c2, c3]", 1) + "\n  etl: {group: shop, user: etl, burst: 1, via: c1}", []string{shop}, "10",
+			[]string{"receives all searches"}, []string{`omit "by"`},
+		},
+		{
+			"a worst case that lacks a goal needs the same limit",
+			"cluster: {coordinators: 3}\n" + perUserShop + "load:\n  web: {group: shop, users: 2, burst: 18}\n  etl: {group: shop, user: etl, burst: 8, via: c1}",
+			[]string{"user-2.throttled < 2%", "etl.throttled < 2%"}, "8", nil, []string{"The result is the same"},
 		},
 		{
 			"only the goal that the worst case lacks needs the limit",

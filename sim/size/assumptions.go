@@ -62,14 +62,13 @@ func (q *Question) mergeUsers(f *scenario.File) {
 //
 // It finds those loads in the original scenario, q.file, because [Question.mergeUsers] may have changed f.
 func (q *Question) pinToOneNode(f *scenario.File) {
-	nodes, named := q.nodesUp(f), q.namedCoordinator()
+	nodes, node := q.nodesUp(f), q.namedCoordinator()
+	if !slices.Contains(nodes, node) {
+		node = nodes[len(nodes)-1]
+	}
 	for i, l := range q.file.Load {
-		switch {
-		case !q.assumesNodes(l):
-		case slices.Contains(nodes, named) && !listsOnlyOtherNodes(l.Via, named):
-			f.Load[i].Via = scenario.Via{Word: named}
-		default:
-			f.Load[i].Via = scenario.Via{Word: nodes[len(nodes)-1]}
+		if q.assumesNodes(l) {
+			f.Load[i].Via = scenario.Via{Word: node}
 		}
 	}
 }
@@ -79,20 +78,21 @@ func (q *Question) nodesUp(f *scenario.File) []string {
 }
 
 // namedCoordinator returns a node to which the file sends all searches of a sized load, or "" if there is none.
-// That node is the worst choice for the other loads. The node of a load with guessed users comes first, because
-// such a load shares its buckets with the other loads of that kind.
-func (q *Question) namedCoordinator() (node string) {
-	nodes := q.nodesUp(q.file.Filled())
-	for _, l := range q.file.Load {
-		if !slices.Contains(nodes, l.Via.Word) || !q.sizesLoad(l.Name) {
+// That node is the worst choice for the other loads, provided that one of them can use it. The node of a load with
+// guessed users comes first, because such a load shares its buckets with the other loads of that kind.
+func (q *Question) namedCoordinator() (named string) {
+	for _, node := range slices.Backward(q.nodesUp(q.file.Filled())) {
+		usesOnlyNode := func(l scenario.Load) bool { return l.Via.Word == node && q.sizesLoad(l.Name) }
+		canMoveThere := func(l scenario.Load) bool { return q.assumesNodes(l) && !listsOnlyOtherNodes(l.Via, node) }
+		if !slices.ContainsFunc(q.file.Load, usesOnlyNode) || !slices.ContainsFunc(q.file.Load, canMoveThere) {
 			continue
 		}
-		if q.assumesUsers(l) {
-			return l.Via.Word
+		if slices.ContainsFunc(q.file.Load, func(l scenario.Load) bool { return usesOnlyNode(l) && q.assumesUsers(l) }) {
+			return node
 		}
-		node = cmp.Or(node, l.Via.Word)
+		named = cmp.Or(named, node)
 	}
-	return node
+	return named
 }
 
 // listsOnlyOtherNodes reports whether a via lists its nodes, and so rules out the given one.
@@ -117,14 +117,7 @@ func (q *Question) describeSingleNode(loads []string) string {
 		onNode := slices.Contains(loads, l.Name) || (node != "" && l.Via.Word == node)
 		return q.sizesLoad(l.Name) && !onNode
 	}
-	rulesOutNode := func(l scenario.Load) bool { return slices.Contains(loads, l.Name) && listsOnlyOtherNodes(l.Via, node) }
 	switch {
-	case node != "" && slices.ContainsFunc(q.file.Load, rulesOutNode): // The loads may end up on different nodes.
-		var phrases []string
-		for _, name := range loads {
-			phrases = append(phrases, fmt.Sprintf("a single coordinating node for load %q", name))
-		}
-		return joinWords(phrases, "and")
 	case !slices.ContainsFunc(q.file.Load, usesOtherNodes):
 		return "a single coordinating node that receives all searches"
 	case node == "":

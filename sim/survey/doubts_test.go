@@ -220,7 +220,7 @@ func TestDoubtsHaveEveryRecordThatMayBeMisread(t *testing.T) {
 			admin + records(9, `"logger":"cache","user":"ann","took_ms":0`),
 			`brief records .* LITTLE.* MUCH$`,
 		},
-		{"writes of another logger", admin + records(2, `"logger":"indexer","user":"ann","path":"/a/_bulk"`), `^$`},
+		{"a path that looks like OpenSearch's", admin + records(2, `"logger":"shop","user":"ann","path":"/api/_find"`), `left out: "shop"`},
 		{
 			"three units",
 			records(1, `"took_ms":120`) + records(1, `"duration_s":0.9`) + records(1, `"duration_us":900`),

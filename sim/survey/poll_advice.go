@@ -18,8 +18,10 @@ const negligibleShare = 0.01
 func (d *Draft) noteThrottledShares(scale float64) {
 	shares := map[string]float64{}
 	for _, g := range d.cluster.Groups {
-		if throttled := float64(d.cluster.throttled[g.Name]); throttled > 0 {
-			shares[g.Name] = significant(throttled / (throttled + scale*d.trafficByGroup[g.Name]))
+		// If the import cannot tell which searches are the group's, it does not know the share either.
+		throttled, ran := float64(d.cluster.throttled[g.Name]), scale*d.trafficByGroup[g.Name]
+		if throttled > 0 && ran > 0 {
+			shares[g.Name] = significant(throttled / (throttled + ran))
 		}
 	}
 	if len(shares) > 0 {
