@@ -55,7 +55,9 @@ func (r reading) claims(pattern string) []string {
 // that the check looks for must have occurred.
 func forGeneratedCases(t *testing.T, quick, full int, check func(t *testing.T, random *rand.Rand, checked claimCounts)) {
 	cases := testenv.Iterations(full, 10*full)
-	if testing.Short() {
+	if testenv.Race() { // Each case runs the same goroutines, and takes ten times as long.
+		cases = 1
+	} else if testing.Short() {
 		cases = quick
 	}
 	first, checked := testenv.Seed(t), claimCounts{}

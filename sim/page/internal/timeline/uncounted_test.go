@@ -46,7 +46,8 @@ func TestRunningSearchKeepsAPermitThatNoOwnerCounts(t *testing.T) {
 		},
 		{
 			name: "the owner of many buckets crashes", scenario: "3.10/an-owner-that-leaves-forgets-its-permits.yaml",
-			want: []string{`^!d3 crashes, and so forgets the shared permits of searches "before-.* more, which are still running`, `with uncounted \[1 2 1 0\]$`},
+			// The searches wait in full pools, so either of a user's two searches can end first.
+			want: []string{`^!d3 crashes, and so forgets the shared permits of searches "before-.* more, which are still running`, `with uncounted \[1 2 (1 )?0\]$`},
 		},
 		{
 			name: "the owner reclaims it", scenario: "3.10/the-permits-of-a-node-that-is-cut-off-are-given-away.yaml",
@@ -75,6 +76,9 @@ steps:
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			if testing.Short() && strings.HasSuffix(c.scenario, ".yaml") {
+				t.Skip("slow")
+			}
 			r := run(t, c.scenario, "")
 			requireLines(t, describeRun(timeline.OfRun(r, r.History.Events())), c.want, c.never)
 		})
@@ -151,7 +155,9 @@ explore:
 // Whatever happens to owners and coordinators, the panel lists a search for as long as its lane shows a shared permit.
 // It calls no other search uncounted.
 func TestPanelAgreesWithTheLanesOnSharedPermits(t *testing.T) {
-	testenv.Slow(t)
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	faults := []string{
 		"crash: owner of g", "leave: owner of g", "crash: d1", "leave: d2", "pause: d1", "link: [[d1], rest], loss: 1",
 		"link: [m1, d2], latency: 150ms", "delay: applier.published, node: d2", "delay: wlm.shared_grant, node: d2",
