@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/wlmsim/wlmsim/sim/internal/origin"
+	"github.com/wlmsim/wlmsim/sim/internal/stackframe"
 )
 
 // panickedIn returns the place of a panic, as ", in dir/file.go:line", or "" if it finds none.
@@ -18,19 +18,19 @@ import (
 // library. If the user's line has called wlmsim or a library, and that has panicked, the mistake can be
 // in either. The other line then follows in parentheses.
 func panickedIn(stack string) string {
-	frames := slices.DeleteFunc(framesBelowPanic(stack), func(f runtime.Frame) bool { return origin.Of(f) == origin.Standard })
+	frames := slices.DeleteFunc(framesBelowPanic(stack), func(f runtime.Frame) bool { return stackframe.OriginOf(f) == stackframe.Standard })
 	if len(frames) == 0 {
 		return ""
 	}
-	place := slices.IndexFunc(frames, func(f runtime.Frame) bool { return origin.Of(f) == origin.User })
+	place := slices.IndexFunc(frames, func(f runtime.Frame) bool { return stackframe.OriginOf(f) == stackframe.User })
 	if place < 0 {
 		// A plugin in a versioned or replaced module counts as a library.
-		place = slices.IndexFunc(frames, func(f runtime.Frame) bool { return origin.Of(f).IsUsers() })
+		place = slices.IndexFunc(frames, func(f runtime.Frame) bool { return stackframe.OriginOf(f).IsUsers() })
 	}
 	if place > 0 {
-		return fmt.Sprintf(", in %s (raised at %s)", origin.LineOf(frames[place]), origin.LineOf(frames[0]))
+		return fmt.Sprintf(", in %s (raised at %s)", stackframe.LineOf(frames[place]), stackframe.LineOf(frames[0]))
 	}
-	return ", in " + origin.LineOf(frames[0])
+	return ", in " + stackframe.LineOf(frames[0])
 }
 
 // stackFrame matches the two lines of a call in a stack trace: the function with its arguments, and

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/wlmsim/wlmsim/sim/internal/origin"
+	"github.com/wlmsim/wlmsim/sim/internal/stackframe"
 )
 
 // callers returns the stack frames that led to the function containing the site, innermost first.
@@ -25,7 +25,7 @@ func (s *site) listFrames(label string, outer []runtime.Frame) (text string) {
 	for _, f := range outer {
 		reachedUser = reachedUser || isUserCode(f)
 		if isUserCode(f) || (!reachedUser && isWlmsimCode(f)) {
-			text += fmt.Sprintf("\n    %s %s at %s", label, shortName(f.Function), origin.LineOf(f))
+			text += fmt.Sprintf("\n    %s %s at %s", label, shortName(f.Function), stackframe.LineOf(f))
 		}
 	}
 	return text
@@ -58,8 +58,8 @@ func (e *explorer) callerOf(pcs stack) caller {
 	if !found {
 		return caller{}
 	}
-	line := origin.LineOf(from)
-	if isUserCode(from) || origin.PackageOf(from.Function) != simtestPackage {
+	line := stackframe.LineOf(from)
+	if isUserCode(from) || stackframe.PackageOf(from.Function) != simtestPackage {
 		return caller{line: line, shownLine: line}
 	}
 
@@ -69,7 +69,7 @@ func (e *explorer) callerOf(pcs stack) caller {
 		all = all[:i]
 	}
 	if users, found := e.frameOutsideHelpers(all, isUserCode); found {
-		return caller{line: line, shownLine: origin.LineOf(users)}
+		return caller{line: line, shownLine: stackframe.LineOf(users)}
 	}
 	return caller{line: line}
 }
@@ -90,10 +90,10 @@ func (e *explorer) frameOutsideHelpers(all []runtime.Frame, eligible func(runtim
 }
 
 // panicLine returns the line to show for a panic at the site. That is the site's own line, unless it is in
-// a closure of the standard library that the compiler has named after its caller; see [origin.Of].
+// a closure of the standard library that the compiler has named after its caller; see [stackframe.OriginOf].
 func (s *site) panicLine() string {
-	if i := slices.IndexFunc(s.frames, isUserCode); i >= 0 && origin.Of(s.caller) == origin.Standard {
-		return origin.LineOf(s.frames[i])
+	if i := slices.IndexFunc(s.frames, isUserCode); i >= 0 && stackframe.OriginOf(s.caller) == stackframe.Standard {
+		return stackframe.LineOf(s.frames[i])
 	}
 	return s.line
 }
@@ -111,9 +111,9 @@ func withFaultAsCall(pcs stack) stack {
 	return pcs
 }
 
-func isUserCode(f runtime.Frame) bool { return origin.Of(f).IsUsers() }
+func isUserCode(f runtime.Frame) bool { return stackframe.OriginOf(f).IsUsers() }
 
 // isWlmsimCode reports whether a frame is wlmsim's, and not in this package, which calls every body.
 func isWlmsimCode(f runtime.Frame) bool {
-	return origin.Of(f) == origin.Wlmsim && origin.PackageOf(f.Function) != ownPackage
+	return stackframe.OriginOf(f) == stackframe.Wlmsim && stackframe.PackageOf(f.Function) != ownPackage
 }

@@ -17,7 +17,7 @@ import (
 	"testing"
 
 	"github.com/wlmsim/wlmsim/sim/internal/gotest"
-	"github.com/wlmsim/wlmsim/sim/internal/origin"
+	"github.com/wlmsim/wlmsim/sim/internal/stackframe"
 )
 
 const howToReportAtomics = "run go test with -race, or drop its -overlay flag and call interleave.Main or interleave.Enable in TestMain"
@@ -76,7 +76,7 @@ func (s *sites) executedAtomics() (uses []string) {
 		frames := slices.DeleteFunc(slices.Clone(at.frames), func(f runtime.Frame) bool { return seen[f.PC] })
 		for _, f := range frames {
 			seen[f.PC] = true
-			if !explored(s.packages, origin.PackageOf(f.Function)) {
+			if !explored(s.packages, stackframe.PackageOf(f.Function)) {
 				continue
 			}
 			for _, use := range atomicsOf(f) {
@@ -147,7 +147,7 @@ func functionStyleAtomics(name string, source []byte) (uses []atomicUse) {
 			case *ast.SelectorExpr:
 				pkg, ok := n.X.(*ast.Ident)
 				if ok && pkg.Name == imported && atomicFunction.MatchString("sync/atomic."+n.Sel.Name) {
-					text := "atomic." + n.Sel.Name + " at " + origin.LineOf(runtime.Frame{File: name, Line: line(n.Pos())})
+					text := "atomic." + n.Sel.Name + " at " + stackframe.LineOf(runtime.Frame{File: name, Line: line(n.Pos())})
 					uses = append(uses, atomicUse{text, line(declaration.Pos()), line(declaration.End())})
 				}
 			}

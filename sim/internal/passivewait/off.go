@@ -1,6 +1,6 @@
 //go:build !exact
 
-package observer
+package passivewait
 
 // Enter makes the calling goroutine the observer.
 func Enter() {}

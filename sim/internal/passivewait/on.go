@@ -1,6 +1,6 @@
 //go:build exact
 
-package observer
+package passivewait
 
 import _ "unsafe" // for go:linkname
 

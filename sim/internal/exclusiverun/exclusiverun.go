@@ -1,4 +1,4 @@
-package turn
+package exclusiverun
 
 import (
 	"runtime"

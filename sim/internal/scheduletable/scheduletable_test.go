@@ -1,4 +1,4 @@
-package steptable_test
+package scheduletable_test
 
 import (
 	"strings"
@@ -6,12 +6,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/wlmsim/wlmsim/sim/internal/steptable"
+	"github.com/wlmsim/wlmsim/sim/internal/scheduletable"
 )
 
 var (
 	threads = []string{"the-first-thread", "the-second-thread"}
-	rows    = []steptable.Row{
+	rows    = []scheduletable.Row{
 		{First: 1, Last: 1, Thread: threads[0], Text: "locks"},
 		{First: 1, Last: 1, Thread: threads[0], Text: "stops"},
 		{First: 2, Last: 4, Thread: threads[1], Text: "waits"},
@@ -19,7 +19,7 @@ var (
 )
 
 func TestEachThreadHasAColumn(t *testing.T) {
-	lines := steptable.Lines(rows, threads, 80)
+	lines := scheduletable.Lines(rows, threads, 80)
 	require.Len(t, lines, 4)
 	for i, want := range [][]string{{"1", "●", "locks"}, {"●", "stops"}, {"2–4", "●", "waits"}} {
 		require.Equal(t, want, strings.Fields(lines[i+1]))
@@ -29,12 +29,12 @@ func TestEachThreadHasAColumn(t *testing.T) {
 }
 
 func TestRangeThatContinuesAStepHasBothEnds(t *testing.T) {
-	lines := steptable.Lines([]steptable.Row{{First: 1, Last: 2, Text: "sends"}, {First: 2, Last: 3, Text: "receives"}}, nil, 80)
+	lines := scheduletable.Lines([]scheduletable.Row{{First: 1, Last: 2, Text: "sends"}, {First: 2, Last: 3, Text: "receives"}}, nil, 80)
 	require.Equal(t, []string{"2–3", "receives"}, strings.Fields(lines[2]))
 }
 
 func TestNarrowTableNamesTheThreadInEachRow(t *testing.T) {
-	lines := steptable.Lines(rows, threads, 40)
+	lines := scheduletable.Lines(rows, threads, 40)
 	require.Equal(t, []string{"step", "thread", "what", "happens"}, strings.Fields(lines[0]))
 	require.Equal(t, []string{"2–4", threads[1], "waits"}, strings.Fields(lines[len(lines)-1]))
 }

@@ -1,4 +1,4 @@
-package origin
+package stackframe
 
 import (
 	"runtime"
@@ -34,7 +34,7 @@ func TestOriginOfFrames(t *testing.T) {
 		{"directory named like the standard library", "example.org/m/sync.Acquire", "/src/m/sync/limiter.go", User},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			require.Equal(t, row.want, Of(runtime.Frame{Function: row.function, File: row.file}))
+			require.Equal(t, row.want, OriginOf(runtime.Frame{Function: row.function, File: row.file}))
 		})
 	}
 }
@@ -45,8 +45,8 @@ func TestMainModuleIsNotStandardUnderTrimpath(t *testing.T) {
 	t.Cleanup(func() { standardRoot, mainModule = realRoot, realModule })
 	standardRoot, mainModule = "", "index/x"
 
-	require.Equal(t, User, Of(runtime.Frame{Function: "index/x.Acquire", File: "index/x/limiter.go"}))
-	require.Equal(t, Standard, Of(runtime.Frame{Function: "index/suffixarray.New", File: "index/suffixarray/suffixarray.go"}))
+	require.Equal(t, User, OriginOf(runtime.Frame{Function: "index/x.Acquire", File: "index/x/limiter.go"}))
+	require.Equal(t, Standard, OriginOf(runtime.Frame{Function: "index/suffixarray.New", File: "index/suffixarray/suffixarray.go"}))
 }
 
 func TestOriginOfARealStack(t *testing.T) {
@@ -54,6 +54,6 @@ func TestOriginOfARealStack(t *testing.T) {
 	frames := runtime.CallersFrames(pcs[:runtime.Callers(1, pcs[:])])
 	test, _ := frames.Next()
 	runner, _ := frames.Next()
-	require.Equal(t, User, Of(test))
-	require.Equal(t, Standard, Of(runner), runner.File)
+	require.Equal(t, User, OriginOf(test))
+	require.Equal(t, Standard, OriginOf(runner), runner.File)
 }

@@ -1,4 +1,4 @@
-package steptable
+package scheduletable
 
 import (
 	"slices"
