@@ -10,7 +10,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/sim/campaign"
 	"github.com/wlmsim/wlmsim/sim/check"
-	"github.com/wlmsim/wlmsim/sim/internal/pace"
+	"github.com/wlmsim/wlmsim/sim/internal/progresstext"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -18,7 +18,7 @@ import (
 func failingWorker(t *testing.T, then string) func(...string) *exec.Cmd {
 	found := &result.Result{Incomplete: true, Exploration: &result.Exploration{Schedules: 7}}
 	do("fail", found)
-	line, err := json.Marshal(pace.Update{Text: "failing", Failure: found})
+	line, err := json.Marshal(progresstext.Update{Text: "failing", Failure: found})
 	require.NoError(t, err)
 	return func(...string) *exec.Cmd { return exec.Command("sh", "-c", `echo "$0"; `+then, string(line)) }
 }

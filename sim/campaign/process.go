@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/check"
-	"github.com/wlmsim/wlmsim/sim/internal/pace"
+	"github.com/wlmsim/wlmsim/sim/internal/progresstext"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -27,7 +27,7 @@ func (c *campaign) process(
 
 	stop := &stopper{process: worker.Process, deadline: time.NewTimer(c.Limit)}
 	defer stop.deadline.Stop()
-	s := &supervisor{campaign: c, batch: b, take: take, stop: stop, tracker: pace.NewTracker(time.Now()), end: end}
+	s := &supervisor{campaign: c, batch: b, take: take, stop: stop, tracker: progresstext.NewTracker(time.Now()), end: end}
 	s.follow(ctx, lines)
 
 	end.how = worker.Wait()
@@ -40,7 +40,7 @@ type supervisor struct {
 	batch    batch
 	take     func(*result.Result) (more bool)
 	stop     *stopper
-	tracker  *pace.Tracker // the progress of the current run
+	tracker  *progresstext.Tracker // the progress of the current run
 	end      *ending
 }
 
@@ -67,7 +67,7 @@ func (s *supervisor) follow(ctx context.Context, lines <-chan *outputLine) {
 	}
 }
 
-func (s *supervisor) handleProgress(update pace.Update) {
+func (s *supervisor) handleProgress(update progresstext.Update) {
 	if update.Failure != nil {
 		s.end.partial = update.Failure
 	}
@@ -105,7 +105,7 @@ func (s *supervisor) handleResult(r *result.Result) {
 		s.stop.dismiss()
 		return
 	}
-	s.tracker = pace.NewTracker(time.Now())
+	s.tracker = progresstext.NewTracker(time.Now())
 	s.stop.allow(s.campaign.Limit)
 }
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/exact"
-	"github.com/wlmsim/wlmsim/sim/internal/repeat"
+	"github.com/wlmsim/wlmsim/sim/internal/replaycmd"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -90,7 +90,7 @@ func (c *campaign) again(ctx context.Context, b batch, out string, end *ending) 
 			found.Schedule = string(schedule)
 			command := b.command(b.first)
 			r.StartedAs = command.String()
-			command.Flags = repeat.Schedules{Only: &found.Schedule}.Flags()
+			command.Flags = replaycmd.Schedules{Only: &found.Schedule}.Flags()
 			r.Repeat = command.String()
 		}
 	}

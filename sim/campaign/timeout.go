@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/wlmsim/wlmsim/sim/internal/pace"
+	"github.com/wlmsim/wlmsim/sim/internal/progresstext"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -13,12 +13,12 @@ type timeout struct {
 	// after is the real time that it had. That exceeds [Config.Limit] if the limit was extended.
 	after time.Duration
 	// reached is its latest progress. It is zero for an exploration, and for a run that was still starting.
-	reached   pace.Report
+	reached   progresstext.Report
 	advancing bool
 }
 
 // timeoutOf describes the run that a tracker has followed until now.
-func (c *Config) timeoutOf(tracker *pace.Tracker, now time.Time) *timeout {
+func (c *Config) timeoutOf(tracker *progresstext.Tracker, now time.Time) *timeout {
 	t := &timeout{after: c.Limit, reached: tracker.Latest(), advancing: tracker.Advancing(now)}
 	if c.ExtendLimit && t.reached.At > 0 {
 		t.after = max(t.after, tracker.Elapsed(now).Truncate(time.Second))

@@ -8,7 +8,7 @@ import (
 	"os/exec"
 
 	"github.com/wlmsim/wlmsim/internal/memwatch"
-	"github.com/wlmsim/wlmsim/sim/internal/pace"
+	"github.com/wlmsim/wlmsim/sim/internal/progresstext"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -18,7 +18,7 @@ const workerMemory = "GOMEMLIMIT=" + memwatch.WorkerLimit
 // outputLine is a line that a worker writes: a result, or the progress towards the next one.
 type outputLine struct {
 	result.Result
-	pace.Update
+	progresstext.Update
 }
 
 // workerCommand returns the unstarted command that does a batch.

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/wlmsim/wlmsim/sim/internal/control"
-	"github.com/wlmsim/wlmsim/sim/internal/shell"
+	"github.com/wlmsim/wlmsim/sim/internal/shellsyntax"
 )
 
 // targetOf returns the flags that a suggested command needs to reach the same cluster as this one. Flags that
@@ -42,7 +42,7 @@ func (f *ctlFlags) targetAt(address string, flags *pflag.FlagSet) control.Target
 	} else if !logsInWithFlags && userInAddress != "" {
 		words = append(words, "--user", userInAddress)
 	}
-	return control.Target(shell.Join(runtime.GOOS, words...))
+	return control.Target(shellsyntax.Join(runtime.GOOS, words...))
 }
 
 // cutLogin removes the user and the password from an address such as https://alice:secret@host:9290, and also

@@ -18,7 +18,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/cli/internal/console"
 	"github.com/wlmsim/wlmsim/sim/internal/control"
 	"github.com/wlmsim/wlmsim/sim/internal/livenet"
-	"github.com/wlmsim/wlmsim/sim/internal/shell"
+	"github.com/wlmsim/wlmsim/sim/internal/shellsyntax"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -67,7 +67,7 @@ func follow(t *testing.T, text string) {
 	match := suggestedCommand.FindStringSubmatch(text)
 	require.NotNil(t, match, text)
 	require.Contains(t, match[1], "--control")
-	code, _, errs := command(shell.Split(match[1])...)
+	code, _, errs := command(shellsyntax.Split(match[1])...)
 	require.Zero(t, code, errs)
 }
 

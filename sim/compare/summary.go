@@ -9,7 +9,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/check"
-	"github.com/wlmsim/wlmsim/sim/internal/entries"
+	"github.com/wlmsim/wlmsim/sim/internal/triage"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -49,7 +49,7 @@ func summarize(a, b string, pairs []pair, second []one) *summary {
 	}
 	// Among equal changes, a result that used to pass has lost the most.
 	slices.SortStableFunc(s.differing, func(p, q differingPair) int {
-		return cmp.Or(cmp.Compare(p.change, q.change), entries.CompareVerdicts(q.a.Verdict, p.a.Verdict))
+		return cmp.Or(cmp.Compare(p.change, q.change), triage.CompareVerdicts(q.a.Verdict, p.a.Verdict))
 	})
 
 	for _, r := range second {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/check"
-	"github.com/wlmsim/wlmsim/sim/internal/pace"
+	"github.com/wlmsim/wlmsim/sim/internal/progresstext"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -90,7 +90,7 @@ func (ex *explorer) reportUnmerged(finished <-chan executionResult) {
 	// The results come in any order, and are merged properly later. So they go into a copy.
 	preview := *ex
 	preview.options.Progress, preview.options.Until = nil, nil
-	preview.options.Context = pace.WithUntil(ex.options.Context, nil)
+	preview.options.Context = progresstext.WithUntil(ex.options.Context, nil)
 	preview.outcomes, preview.failures = cloneEntries(ex.outcomes), cloneEntries(ex.failures)
 	preview.unexercised, preview.groupNames = slices.Clone(ex.unexercised), maps.Clone(ex.groupNames)
 
@@ -113,10 +113,10 @@ func cloneEntries[V any](m map[string]*V) map[string]*V {
 	return clone
 }
 
-// reportProgress passes the exploration's progress to the callback that [pace.WithWatcher] has put in
+// reportProgress passes the exploration's progress to the callback that [progresstext.WithWatcher] has put in
 // the context, if there is one.
 func (ex *explorer) reportProgress() {
-	report := pace.WatcherOf(ex.options.Context)
+	report := progresstext.WatcherOf(ex.options.Context)
 	if report == nil {
 		return
 	}
@@ -128,7 +128,7 @@ func (ex *explorer) reportProgress() {
 		}
 	}
 
-	e := pace.Exploration{Done: ex.schedules, Left: ex.schedulesLeft, Growing: ex.singleNode, Failure: ex.reportedFailure}
+	e := progresstext.Exploration{Done: ex.schedules, Left: ex.schedulesLeft, Growing: ex.singleNode, Failure: ex.reportedFailure}
 	if limit := ex.options.Schedules; ex.singleNode && limit > 0 && e.Done+e.Left >= limit {
 		e.Left, e.Growing = limit-e.Done, false
 	}

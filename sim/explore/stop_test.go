@@ -13,7 +13,7 @@ import (
 	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/explore"
-	"github.com/wlmsim/wlmsim/sim/internal/pace"
+	"github.com/wlmsim/wlmsim/sim/internal/progresstext"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -46,8 +46,8 @@ var contests = []struct {
 func TestStopKeepsTheFailureOfTheRunningSchedule(t *testing.T) {
 	for _, row := range contests {
 		t.Run(row.name, func(t *testing.T) {
-			var last pace.Exploration
-			ctx := pace.WithWatcher(t.Context(), func(e pace.Exploration) { last = e })
+			var last progresstext.Exploration
+			ctx := progresstext.WithWatcher(t.Context(), func(e progresstext.Exploration) { last = e })
 			ctx, stopAt := stoppable(t, ctx, 10)
 
 			f := parse(t, row.file+"expect: [never: a == 429]")
@@ -71,7 +71,7 @@ func TestStopReportsAFailureWhileAnotherScheduleStillRuns(t *testing.T) {
 	held, release := context.WithTimeout(t.Context(), time.Minute)
 	defer release()
 	released := held.Done() // A channel that was made in a bubble could not be closed from outside.
-	ctx = pace.WithWatcher(ctx, func(e pace.Exploration) {
+	ctx = progresstext.WithWatcher(ctx, func(e progresstext.Exploration) {
 		if e.Failure != nil {
 			release()
 		}
@@ -129,8 +129,8 @@ func stoppable(t *testing.T, parent context.Context, n int) (context.Context, fu
 }
 
 // watched explores a file, and also returns all its progress.
-func watched(t *testing.T, file string, schedules int) (r *result.Result, all []pace.Exploration) {
-	ctx := pace.WithWatcher(t.Context(), func(e pace.Exploration) { all = append(all, e) })
+func watched(t *testing.T, file string, schedules int) (r *result.Result, all []progresstext.Exploration) {
+	ctx := progresstext.WithWatcher(t.Context(), func(e progresstext.Exploration) { all = append(all, e) })
 	r = run(t, parse(t, file), explore.Options{Context: ctx, Schedules: schedules})
 	return r, all
 }
@@ -158,7 +158,7 @@ func TestProgressDoesNotCallAMissingOutcomeAFailure(t *testing.T) {
 			r, all := watched(t, row.file+"expect: [sometimes: a == 429, fails: a == 429]", row.schedules)
 
 			require.Equal(t, check.Passed, r.Verdict)
-			require.False(t, slices.ContainsFunc(all, func(e pace.Exploration) bool { return e.Failure != nil }))
+			require.False(t, slices.ContainsFunc(all, func(e progresstext.Exploration) bool { return e.Failure != nil }))
 		})
 	}
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/check"
-	"github.com/wlmsim/wlmsim/sim/internal/entries"
+	"github.com/wlmsim/wlmsim/sim/internal/triage"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -35,9 +35,9 @@ func newOverview(results, listed []*result.Result, places map[*result.Result]int
 // listTitle counts the verdicts, and then the known bugs. A result that was only stopped is no finding, and is
 // not counted.
 func listTitle(results []*result.Result) string {
-	counted := entries.Counted(results)
+	counted := triage.Counted(results)
 	failed := countOf(results, func(r *result.Result) bool { return r.Verdict == check.Failed })
-	notPassed := countOf(results, func(r *result.Result) bool { return r.Verdict != check.Passed && !entries.IsOnlyStopped(r) })
+	notPassed := countOf(results, func(r *result.Result) bool { return r.Verdict != check.Passed && !triage.IsOnlyStopped(r) })
 
 	var title string
 	switch {
@@ -77,10 +77,10 @@ func seedRows(results []*result.Result, places map[*result.Result]int) (rows []s
 		verdict check.Verdict
 		isClean bool
 	}
-	for _, variant := range entries.ByVariant(results) {
+	for _, variant := range triage.ByVariant(results) {
 		var kinds []kind
 		runsOf := map[kind][]*result.Result{}
-		for _, r := range slices.DeleteFunc(variant, entries.StandsAlone) {
+		for _, r := range slices.DeleteFunc(variant, triage.StandsAlone) {
 			k := kind{r.Verdict, r.Verdict == check.Passed && len(r.Warnings) == 0}
 			if runsOf[k] == nil {
 				kinds = append(kinds, k)

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/check"
-	"github.com/wlmsim/wlmsim/sim/internal/entries"
+	"github.com/wlmsim/wlmsim/sim/internal/triage"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -118,7 +118,7 @@ func profileSets(results []*result.Result) (sets []profileSet) {
 
 	indexes := map[string]int{}
 	for _, k := range keys {
-		runs := slices.DeleteFunc(runsOf[k], entries.IsOnlyStopped)
+		runs := slices.DeleteFunc(runsOf[k], triage.IsOnlyStopped)
 		if len(runs) < 2 {
 			continue
 		}
@@ -205,7 +205,7 @@ func bugRows(runs []*result.Result, stated map[string]bool) []profileRow {
 func bugCell(bug result.KnownBug, r *result.Result) profileCell {
 	for _, own := range r.KnownBugs() {
 		if own.Why == bug.Why && own.Provoked {
-			return profileCell{"! reproduced; " + entries.ProvokedCaveat, true}
+			return profileCell{"! reproduced; " + triage.ProvokedCaveat, true}
 		}
 		if own.Why == bug.Why {
 			return profileCell{"! reproduced", true}

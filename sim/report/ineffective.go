@@ -5,7 +5,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/internal/draws"
-	"github.com/wlmsim/wlmsim/sim/internal/entries"
+	"github.com/wlmsim/wlmsim/sim/internal/triage"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -13,12 +13,12 @@ import (
 // never took effect has an entry instead.
 func (p *part) ineffectiveFaults() (lines []string) {
 	for runs, under := range p.withSeveralSeeds {
-		faults, _ := entries.IneffectiveFaults(runs)
+		faults, _ := triage.IneffectiveFaults(runs)
 		for _, f := range faults {
 			if f.Always {
 				continue
 			}
-			where := fmt.Sprintf("in %d of %d runs%s", f.Runs, len(entries.Finished(runs)), under)
+			where := fmt.Sprintf("in %d of %d runs%s", f.Runs, len(triage.Finished(runs)), under)
 			if f.Varies {
 				where += fmt.Sprintf(", first with seed %d", f.Seed)
 			}
@@ -34,8 +34,8 @@ func withoutSummedNotes(results []*result.Result) (rest []*result.Result) {
 		_, ok := draws.NoEffectOf(note.Subject)
 		return ok
 	}
-	for _, runs := range entries.ByVariant(results) {
-		if entries.HasSeveralSeeds(runs) {
+	for _, runs := range triage.ByVariant(results) {
+		if triage.HasSeveralSeeds(runs) {
 			runs = withoutNotes(runs, isOfIneffectiveFault)
 		}
 		rest = append(rest, runs...)
@@ -47,7 +47,7 @@ func withoutSummedNotes(results []*result.Result) (rest []*result.Result) {
 func runsWithIneffectiveFaults(results []*result.Result) (text string) {
 	runs, never := 0, 0
 	for _, file := range parts(results) {
-		faults, affected := entries.IneffectiveFaults(file.results)
+		faults, affected := triage.IneffectiveFaults(file.results)
 		runs += affected
 		for _, f := range faults {
 			if f.Always {

@@ -8,8 +8,8 @@ import (
 	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/columns"
-	"github.com/wlmsim/wlmsim/sim/internal/entries"
-	"github.com/wlmsim/wlmsim/sim/internal/repeat"
+	"github.com/wlmsim/wlmsim/sim/internal/replaycmd"
+	"github.com/wlmsim/wlmsim/sim/internal/triage"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -31,7 +31,7 @@ func (p *printer) checks(r *result.Result, checks []result.Check) {
 		}
 	}
 	for _, bug := range brief.KnownBugs() {
-		p.knownBug(entries.BugSentence(bug, r.Profile), nameInvariants(bug.Invariants))
+		p.knownBug(triage.BugSentence(bug, r.Profile), nameInvariants(bug.Invariants))
 		if bug.Schedules != nil && !p.showsSteps(r, bug.Schedules[0]) {
 			p.replayCommand(r, bug.Schedules[0])
 		}
@@ -41,7 +41,7 @@ func (p *printer) checks(r *result.Result, checks []result.Check) {
 // replayCommand says how to see an explored schedule step by step. The command is not wrapped, so that it can
 // be copied.
 func (p *printer) replayCommand(r *result.Result, schedule string) {
-	if command, ok := repeat.OfSchedule(r, schedule); ok {
+	if command, ok := replaycmd.OfSchedule(r, schedule); ok {
 		fmt.Fprintf(p, "    to see its steps: %s\n", clean(command))
 	}
 }
@@ -71,7 +71,7 @@ func (p *printer) comparedBugs(of *part) {
 			continue
 		}
 		for _, bug := range r.KnownBugs() {
-			s := statement{entries.BugSentence(bug, r.Profile), nameInvariants(bug.Invariants)}
+			s := statement{triage.BugSentence(bug, r.Profile), nameInvariants(bug.Invariants)}
 			if columnsOf[s] == nil {
 				all = append(all, s)
 			}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/internal/synctest"
 	"github.com/wlmsim/wlmsim/sim/explore"
-	"github.com/wlmsim/wlmsim/sim/internal/pace"
+	"github.com/wlmsim/wlmsim/sim/internal/progresstext"
 )
 
 type logLines struct {
@@ -30,11 +30,11 @@ func TestExploreLogsItsProgressAndStillWatchesTheDeadline(t *testing.T) {
 
 	synctest.Test(t, func(t *testing.T) {
 		log, watched := &logLines{TB: t}, 0
-		ctx := pace.WithWatcher(t.Context(), func(pace.Exploration) { watched++ })
-		report := pace.WatcherOf(logProgress(log, explore.Options{Context: ctx}))
+		ctx := progresstext.WithWatcher(t.Context(), func(progresstext.Exploration) { watched++ })
+		report := progresstext.WatcherOf(logProgress(log, explore.Options{Context: ctx}))
 		for done := 1; done <= 7; done++ {
 			time.Sleep(5 * time.Second)
-			report(pace.Exploration{Done: done, Left: 10 - done, Growing: done < 5})
+			report(progresstext.Exploration{Done: done, Left: 10 - done, Growing: done < 5})
 		}
 		require.Equal(t, 7, watched)
 		require.Equal(t, []string{

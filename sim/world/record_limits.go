@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/sim/internal/grouplimit"
+	"github.com/wlmsim/wlmsim/sim/internal/limitsummary"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -31,7 +31,7 @@ func (l *limitLog) see(s *cluster.State) {
 	for id := range l.current {
 		next[id] = result.GroupLimit{Group: id}
 	}
-	for _, limit := range grouplimit.InForce(s) {
+	for _, limit := range limitsummary.InForce(s) {
 		next[limit.Group] = limit
 	}
 	for _, id := range slices.Sorted(maps.Keys(next)) {

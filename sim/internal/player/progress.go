@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/internal/safetext"
-	"github.com/wlmsim/wlmsim/sim/internal/pace"
+	"github.com/wlmsim/wlmsim/sim/internal/progresstext"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -32,12 +32,12 @@ func (p *Player) reportProgress() {
 	}
 }
 
-func (p *Player) progress() pace.Report {
+func (p *Player) progress() progresstext.Report {
 	now := p.Now().Truncate(progressEvery)
 	if end := time.Duration(p.plannedEnd.Load()); now < end {
-		return pace.Report{At: now, PlannedEnd: end}
+		return progresstext.Report{At: now, PlannedEnd: end}
 	}
-	return pace.Report{At: now, Awaiting: p.awaiting()}
+	return progresstext.Report{At: now, Awaiting: p.awaiting()}
 }
 
 // awaiting describes what the run is still waiting for after its planned end, such as "12 searches of

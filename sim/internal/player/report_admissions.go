@@ -10,7 +10,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/internal/throttlekey"
-	"github.com/wlmsim/wlmsim/sim/internal/grouplimit"
+	"github.com/wlmsim/wlmsim/sim/internal/limitsummary"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/wlm"
 )
@@ -171,7 +171,7 @@ func (p *Player) reportGroups(r *result.Result) {
 			continue
 		}
 		if node, shared := g.Throttling.Limits(); node+shared > 0 && !a.joined[place{group: g.ID}] {
-			limit := grouplimit.Of(names[g.ID], g.Throttling)
+			limit := limitsummary.Of(names[g.ID], g.Throttling)
 			r.IdleGroups = append(r.IdleGroups, result.Met{GroupLimit: limit, Description: limit.String()})
 		}
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/cli/internal/fuzz"
 	"github.com/wlmsim/wlmsim/sim/columns"
 	"github.com/wlmsim/wlmsim/sim/explore"
-	"github.com/wlmsim/wlmsim/sim/internal/entries"
+	"github.com/wlmsim/wlmsim/sim/internal/triage"
 	"github.com/wlmsim/wlmsim/sim/report"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -129,7 +129,7 @@ func (o *outcome) add(test fuzzed) {
 		o.page = true
 		o.kept = append(o.kept, r)
 		o.tasks = append(o.tasks, test.task)
-		slices.SortStableFunc(o.kept, func(a, b *result.Result) int { return entries.CompareVerdicts(a.Verdict, b.Verdict) })
+		slices.SortStableFunc(o.kept, func(a, b *result.Result) int { return triage.CompareVerdicts(a.Verdict, b.Verdict) })
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/internal/synctest"
 	"github.com/wlmsim/wlmsim/sim/check"
-	"github.com/wlmsim/wlmsim/sim/internal/pace"
+	"github.com/wlmsim/wlmsim/sim/internal/progresstext"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -50,7 +50,7 @@ func TestProgressAdvisesOnceIfMinutesAreLeft(t *testing.T) {
 		p.advice = "advice"
 		for _, left := range []time.Duration{time.Minute, 9 * time.Minute, 8 * time.Minute} {
 			time.Sleep(10 * time.Second)
-			pace.Report{At: time.Second, PlannedEnd: time.Hour, Left: left}.Update().Deliver(p.waiting, p.advise)
+			progresstext.Report{At: time.Second, PlannedEnd: time.Hour, Left: left}.Update().Deliver(p.waiting, p.advise)
 		}
 		require.Equal(t, `running for 10s: at 1s of the scenario, about 1m left, waiting for the last step or load to end at 1h
 advice
@@ -65,7 +65,7 @@ func TestProgressOfOneRunAmongSeveralIsASentence(t *testing.T) {
 		var out bytes.Buffer
 		p := NewProgress(&out, 0, "run", 2)
 		time.Sleep(10 * time.Second)
-		pace.Report{At: 45 * time.Second, PlannedEnd: time.Hour}.Update().Deliver(p.waiting, nil)
+		progresstext.Report{At: 45 * time.Second, PlannedEnd: time.Hour}.Update().Deliver(p.waiting, nil)
 		require.Contains(t, out.String(), "; one is at 45s of the scenario, waiting for the last step or load to end at 1h\n")
 	})
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/wlmsim/wlmsim/sim/internal/repeat"
+	"github.com/wlmsim/wlmsim/sim/internal/replaycmd"
 	"github.com/wlmsim/wlmsim/sim/report"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
@@ -30,13 +30,13 @@ func RunName(file, profile string, compared []string) string {
 func WithoutResult(runs []Planned, results []*result.Result) (names []string, commands map[string][]string) {
 	ranByName, ranByCommand := map[string]bool{}, map[string]bool{}
 	for _, r := range results {
-		ranByName[repeat.PathKey(RunName(r.File, r.Profile, r.Compared))] = true
-		ranByCommand[repeat.Identity(r)] = true
+		ranByName[replaycmd.PathKey(RunName(r.File, r.Profile, r.Compared))] = true
+		ranByCommand[replaycmd.Identity(r)] = true
 	}
 	listed := map[string]bool{}
 	commands = map[string][]string{}
 	for _, run := range runs {
-		if ranByCommand[repeat.Key(run.Command)] || (run.Command == "" && ranByName[repeat.PathKey(run.Name)]) {
+		if ranByCommand[replaycmd.Key(run.Command)] || (run.Command == "" && ranByName[replaycmd.PathKey(run.Name)]) {
 			continue
 		}
 		if !listed[run.Name] {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
-	"github.com/wlmsim/wlmsim/sim/internal/grouplimit"
+	"github.com/wlmsim/wlmsim/sim/internal/limitsummary"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/wlm"
 )
@@ -32,7 +32,7 @@ func (t *Tracker) limitIn(s *cluster.State, group string) limit {
 		return limit{}
 	}
 	monitored := g.ResiliencyMode == cluster.Monitor && t.switches.Monitor == wlm.MonitorObserves
-	return limit{grouplimit.Of("", g.Throttling), monitored}
+	return limit{limitsummary.Of("", g.Throttling), monitored}
 }
 
 // String returns a text such as "10 per node, by username", as in the table of loads.

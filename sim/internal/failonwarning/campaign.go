@@ -1,0 +1,92 @@
+package failonwarning
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/triage"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// checkName is the only check of the result that has a campaign's warnings.
+const checkName = "warnings"
+
+// Campaign has the warnings that a command has found before its runs. A nil Campaign stands for a command without
+// --fail-on-warning, and adds no result to a report.
+type Campaign struct {
+	Command string // the command line that repeats the campaign
+	// Warnings have the path of their file as Subject, and begin with it. They have no Line, which would refer to
+	// the file of their result.
+	Warnings []result.Warning
+}
+
+// Add records warnings about a file.
+func (c *Campaign) Add(file string, warnings ...result.Warning) {
+	for _, w := range warnings {
+		place := file
+		if w.Line > 0 {
+			place = fmt.Sprintf("%s:%d", file, w.Line)
+		}
+		c.Warnings = append(c.Warnings, result.Warning{Message: place + ": " + w.Message, Subject: file, Static: true})
+	}
+}
+
+// Stray returns one result with the warnings that none of the runs has, or nil if there are none.
+func (c *Campaign) Stray(runs []*result.Result) []*result.Result {
+	if c == nil || len(c.Warnings) == 0 {
+		return nil
+	}
+	stray := slices.Clone(c.Warnings)
+	inRuns := map[result.Warning]bool{}
+	for _, w := range warningsOf(runs) {
+		inRuns[w] = true
+	}
+	return c.resultWith(slices.DeleteFunc(stray, func(w result.Warning) bool { return inRuns[w] }))
+}
+
+// StrayOrFirst is [Campaign.Stray] for a report whose reader goes by its title or its last line. If all runs have
+// passed, the first of their own warnings is enough for a result.
+func (c *Campaign) StrayOrFirst(runs []*result.Result) []*result.Result {
+	stray := c.Stray(runs)
+	notPassed := func(r *result.Result) bool { return r.Verdict != check.Passed }
+	if c == nil || stray != nil || slices.ContainsFunc(runs, notPassed) {
+		return stray
+	}
+	own := warningsOf(runs)
+	return c.resultWith(own[:min(1, len(own))])
+}
+
+func warningsOf(runs []*result.Result) []result.Warning {
+	var all Campaign
+	for _, r := range runs {
+		all.Add(r.File, r.Warnings...)
+	}
+	return all.Warnings
+}
+
+func (c *Campaign) resultWith(warnings []result.Warning) []*result.Result {
+	if len(warnings) == 0 {
+		return nil
+	}
+	r := &result.Result{File: triage.CampaignFile, Profile: "all runs", Repeat: c.Command}
+	r.Warn(warnings...)
+	message := "--fail-on-warning: " + r.Warnings[0].Message
+	if others := len(r.Warnings) - 1; others > 0 {
+		message += fmt.Sprintf(" (and %d more)", others)
+	}
+	r.Add(result.Check{Result: check.Result{Name: checkName, Verdict: check.Inconclusive, Message: message}})
+	return []*result.Result{r}
+}
+
+// Split separates the results of runs from the warnings of the results that a [Campaign] has added.
+func Split(results []*result.Result) (runs []*result.Result, warnings []result.Warning) {
+	for _, r := range results {
+		if r.File == triage.CampaignFile && len(r.Checks) == 1 && r.Checks[0].Name == checkName {
+			warnings = append(warnings, r.Warnings...)
+		} else {
+			runs = append(runs, r)
+		}
+	}
+	return runs, warnings
+}

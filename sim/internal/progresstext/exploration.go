@@ -1,0 +1,65 @@
+package progresstext
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// Exploration says how far an exploration has come.
+type Exploration struct {
+	// Done counts the executed schedules, and Left those that are known to follow.
+	Done, Left int
+	// Growing is true if executing those can bring up more.
+	Growing bool
+	// Failure is nil until a check has failed. From then on, it is the result up to the latest new
+	// finding. It has the failing schedules, but not their steps.
+	Failure *result.Result
+}
+
+// Text describes an exploration that has been running for the given time. The most important part comes
+// first, since a terminal cuts the line off.
+func (e Exploration) Text(took time.Duration) string {
+	if e.Failure != nil {
+		return "failing, " + e.position(took) + "; Ctrl-C shows why"
+	}
+	return e.position(took)
+}
+
+func (e Exploration) position(took time.Duration) string {
+	if e.Done == 0 || e.Left == 0 {
+		return "at " + safetext.Count(e.Done, "schedule")
+	}
+
+	// A total that grows is often a hundred times too low, so it gives no time.
+	done, total := safetext.Thousands(e.Done), safetext.Thousands(e.Done+e.Left)
+	if e.Growing {
+		return fmt.Sprintf("at %s of at least %s schedules", done, total)
+	}
+	text := fmt.Sprintf("at %s of %s schedules", done, total)
+
+	// The cap keeps an enormous --schedules from overflowing the duration.
+	const longest = 10_000 * time.Hour
+	left := time.Duration(min(float64(took)/float64(e.Done)*float64(e.Left), float64(longest)))
+	if left < time.Second || left == longest {
+		return text
+	}
+	return fmt.Sprintf("%s, about %v left", text, left.Truncate(time.Second))
+}
+
+type watcherKey struct{}
+
+// WithWatcher returns a context that makes an exploration report its progress to watch. The calls come
+// from the goroutine that started the exploration.
+func WithWatcher(ctx context.Context, watch func(Exploration)) context.Context {
+	return context.WithValue(ctx, watcherKey{}, watch)
+}
+
+// WatcherOf returns the function that was given to [WithWatcher], or nil.
+func WatcherOf(ctx context.Context) func(Exploration) {
+	watch, _ := ctx.Value(watcherKey{}).(func(Exploration))
+	return watch
+}

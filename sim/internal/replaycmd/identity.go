@@ -1,0 +1,69 @@
+package replaycmd
+
+import (
+	"cmp"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/sim/internal/shellsyntax"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// Identity returns the [Key] of the command that started a result's run.
+func Identity(r *result.Result) string { return Key(cmp.Or(r.StartedAs, r.Repeat)) }
+
+// Identity returns the command with a cleaned path. Its [Key] is the [Identity] of its result.
+func (c Command) Identity() string {
+	c.Path = filepath.ToSlash(filepath.Clean(c.Path))
+	return c.String()
+}
+
+// Subject returns the [Key] of the command that a result's verdict is about. It is the [Identity], except after
+// the crash of an exploration: that is the verdict of one schedule, which a retry that passes does not
+// contradict.
+func Subject(r *result.Result) string {
+	if r.Incomplete {
+		return Identity(r)
+	}
+	return Key(r.Repeat)
+}
+
+// Key returns one spelling of a stored command, whichever system has written it. It has POSIX quotes, and the
+// [PathKey] of its file.
+func Key(command string) string {
+	const file = 2 // It follows the names of the program and the command.
+	words := shellsyntax.Split(command)
+	if len(words) > file {
+		words[file] = PathKey(words[file])
+	}
+	return shellsyntax.Join(shellsyntax.POSIX, words...)
+}
+
+// PathKey returns one spelling of a stored path, so that dir/a.yaml, ./dir/a.yaml and dir\a.yaml are one file.
+// A result does not say which system wrote it, and on Unix a backslash can be part of a name. So it stays
+// there if such a file exists. The key is only for comparisons.
+func PathKey(file string) string {
+	if filepath.Separator == '/' && strings.Contains(file, `\`) {
+		if _, err := os.Lstat(file); err == nil {
+			return path.Clean(file)
+		}
+	}
+	return path.Clean(strings.ReplaceAll(file, `\`, "/"))
+}
+
+// Options returns the flags of a result's [Subject] that vary its run, other than --seed and --profile. Each
+// includes its value, as in "--set groups.g.node_limit=1", with POSIX quotes on every system.
+func Options(r *result.Result) (options []string) {
+	words := shellsyntax.Split(respell(Subject(r)))
+	for i, flag := range words {
+		switch flag {
+		case "--live", "--twice":
+			options = append(options, flag)
+		case "--set", "--schedule", "--schedules", "--preemptions", "--preemptions-anywhere":
+			options = append(options, shellsyntax.Join(shellsyntax.POSIX, words[i:min(i+2, len(words))]...))
+		}
+	}
+	return options
+}

@@ -1,0 +1,48 @@
+package triage
+
+import (
+	"slices"
+
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// Interrupted is the [check.Result.Symptom] of the check that says that a signal has stopped a run.
+const Interrupted = "interrupted"
+
+// ProcessCheck is the name of the check that says why a run or an exploration did not come to its end.
+const ProcessCheck = "process"
+
+// These are the file and the check of the result that says that a campaign ended early.
+const (
+	CampaignFile  = "campaign"
+	FinishedCheck = "finished"
+)
+
+// WasInterrupted reports whether a signal has stopped a run or an exploration. Unlike a timeout, that says
+// nothing about the scenario.
+func WasInterrupted(r *result.Result) bool {
+	hasOtherReason := func(c result.Check) bool { return c.Name == ProcessCheck && c.Symptom != Interrupted }
+	return r.Incomplete && !slices.ContainsFunc(r.Checks, hasOtherReason)
+}
+
+// IsEarlyEnd reports whether a result is that of no run, and says that its campaign ended early.
+func IsEarlyEnd(r *result.Result) bool {
+	return r.File == CampaignFile && len(r.Checks) == 1 && r.Checks[0].Name == FinishedCheck
+}
+
+// IsOnlyStopped reports whether a result says no more than that it, or its campaign, was stopped. Such a
+// result is listed, but is no finding.
+func IsOnlyStopped(r *result.Result) bool {
+	return IsEarlyEnd(r) || (WasInterrupted(r) && r.Verdict != check.Failed)
+}
+
+// Counted returns how many of the results could have shown a failure. It is the n of "k of n runs".
+func Counted(results []*result.Result) (n int) {
+	for _, r := range results {
+		if !IsOnlyStopped(r) {
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,40 @@
+package triage
+
+import (
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// Seen is the set of the entries in the results so far.
+type Seen map[seenEntry]bool
+
+type seenEntry struct {
+	variant
+	identity
+}
+
+// Add returns the entries of a result that no earlier result of its variant had.
+func (s Seen) Add(r *result.Result) (fresh []*Entry) {
+	for _, e := range ofRun(r) {
+		if key := (seenEntry{variantOf(r), e.identity()}); !s[key] {
+			s[key] = true
+			fresh = append(fresh, e)
+		}
+	}
+	return fresh
+}
+
+// Earliest has the lowest seed of each failed entry so far, for results that arrive in any order.
+type Earliest map[seenEntry]uint64
+
+// Add reports whether a result is, so far, the first run of one of its failed entries.
+func (s Earliest) Add(r *result.Result) (isFirst bool) {
+	for _, e := range ofRun(r) {
+		key := seenEntry{variantOf(r), e.identity()}
+		lowest, known := s[key]
+		if e.Check.Verdict == check.Failed && (!known || r.Seed < lowest) {
+			s[key], isFirst = r.Seed, true
+		}
+	}
+	return isFirst
+}
