@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/wlmsim/wlmsim/sim/internal/faultset"
-	"github.com/wlmsim/wlmsim/sim/internal/values"
+	"github.com/wlmsim/wlmsim/sim/internal/errorset"
+	"github.com/wlmsim/wlmsim/sim/internal/setvalues"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -34,7 +34,7 @@ func (f *runFlags) readCompared(ctx context.Context, s streams, paths []string, 
 	for _, file := range files {
 		// readFiles has already printed the warnings for the first combination of --set values.
 		// The other combinations print only the warnings that are new.
-		shown := faultset.Set{}
+		shown := errorset.Set{}
 		shown.Add(warningsUnder(file.parsed, f.profiles))
 		for _, v := range variants[file.path] {
 			file.parsed, file.set = v.parsed, v.set
@@ -72,7 +72,7 @@ func readVariants(read scenarioReader, path string, set []string) (variants []sc
 	if err != nil {
 		return nil, err
 	}
-	combinations, err := values.Combinations(lists)
+	combinations, err := setvalues.Combinations(lists)
 	if err != nil {
 		return nil, err
 	}
@@ -124,7 +124,7 @@ func expandAssignments(read scenarioReader, path string, set []string) (lists []
 		lists = append(lists, []string{assignment})
 		faults, _ := errors.AsType[scenario.Faults](err)
 		key, text, _ := strings.Cut(assignment, "=")
-		listed := values.Split(text)
+		listed := setvalues.Split(text)
 		if len(faults) == 0 || len(listed) == 1 {
 			continue
 		}

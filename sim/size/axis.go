@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/wlmsim/wlmsim/sim/internal/values"
+	"github.com/wlmsim/wlmsim/sim/internal/setvalues"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -28,7 +28,7 @@ func parseAxis(set string) axis {
 	path, text, _ := strings.Cut(set, "=")
 	shared := strings.HasSuffix(path, ".shared_limit")
 	a := axis{path: path, isLimit: shared || strings.HasSuffix(path, ".node_limit")}
-	a.values = values.Split(text)
+	a.values = setvalues.Split(text)
 	if a.isLimit {
 		slices.SortStableFunc(a.values, func(x, y string) int {
 			return cmp.Compare(limitRank(x, shared), limitRank(y, shared))

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/wlmsim/wlmsim/sim/internal/recorded"
+	"github.com/wlmsim/wlmsim/sim/internal/recordformat"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -14,12 +14,12 @@ import (
 // throttle them most, so a goal on the original load includes them. Only names and traces identify the loads,
 // since users edit a recording's expectations and clients.
 func sparedLoads(f *scenario.File) map[string]string {
-	if !hasTrace(f, recorded.Load) {
+	if !hasTrace(f, recordformat.Load) {
 		return nil
 	}
 	spared := map[string]string{}
 	for _, l := range f.Load {
-		if origin := recorded.OriginOf(l.Name); origin != "" && l.Trace != "" {
+		if origin := recordformat.OriginOf(l.Name); origin != "" && l.Trace != "" {
 			spared[origin] = l.Name
 		}
 	}
@@ -32,10 +32,10 @@ func sparedLoads(f *scenario.File) map[string]string {
 // therefore also applies to each load that could have had this name otherwise.
 func (q *Question) withinRecording(g goal, names *knownNames) goals {
 	all := goals{g}
-	if g.load == recorded.Load {
+	if g.load == recordformat.Load {
 		for _, name := range loadsAsLargeAsRecorded(q.file) {
 			// The text is valid for any load, since it is for "recorded".
-			same, _ := parseGoal(strings.Replace(g.text, recorded.Load, name, 1), names)
+			same, _ := parseGoal(strings.Replace(g.text, recordformat.Load, name, 1), names)
 			all = append(all, same)
 			q.recordingNotes.add("A goal on load %q also applies to load %q, which has at least as many searches.", g.load, name)
 		}
@@ -57,9 +57,9 @@ func loadsAsLargeAsRecorded(f *scenario.File) (names []string) {
 	}
 	searches := func(name string) int { return len(f.Trace(name)) + len(f.Trace(spared[name])) }
 	for _, l := range f.Load {
-		isPart := hasTrace(f, recorded.OriginOf(l.Name))
-		isOtherClient := recorded.IsLoadName(l.Name) && l.Name != recorded.Load && !isPart
-		if isOtherClient && searches(l.Name) >= searches(recorded.Load) {
+		isPart := hasTrace(f, recordformat.OriginOf(l.Name))
+		isOtherClient := recordformat.IsLoadName(l.Name) && l.Name != recordformat.Load && !isPart
+		if isOtherClient && searches(l.Name) >= searches(recordformat.Load) {
 			names = append(names, l.Name)
 		}
 	}

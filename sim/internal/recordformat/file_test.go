@@ -1,11 +1,11 @@
-package recorded_test
+package recordformat_test
 
 import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/wlmsim/wlmsim/sim/internal/recorded"
+	"github.com/wlmsim/wlmsim/sim/internal/recordformat"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -31,8 +31,8 @@ func TestRecordingIsKnownByWhatTheRecorderWrites(t *testing.T) {
 			for _, e := range row.expect {
 				f.Expect = append(f.Expect, scenario.Expectation{Always: e})
 			}
-			require.Equal(t, row.wantIs, recorded.Is(f))
-			require.Equal(t, row.wantThrottled, recorded.WasThrottled(f))
+			require.Equal(t, row.wantIs, recordformat.Is(f))
+			require.Equal(t, row.wantThrottled, recordformat.WasThrottled(f))
 		})
 	}
 }

@@ -1,4 +1,4 @@
-package faultset
+package errorset
 
 import "github.com/wlmsim/wlmsim/sim/scenario"
 

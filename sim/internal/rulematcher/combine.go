@@ -1,4 +1,4 @@
-package matcher
+package rulematcher
 
 import "github.com/wlmsim/wlmsim/cluster"
 
