@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/wlmsim/wlmsim/internal/filetime"
 	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/scenariotime"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/columns"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -119,7 +119,7 @@ func (p *printer) stepCellsOf(rows []result.StepRow) (all []stepCells) {
 		lags += r.Lag
 		c.bracketBelow = lagBracket(lags, lags)
 		if r.At != nil {
-			c.at = filetime.Format(time.Duration(*r.At * float64(time.Second)))
+			c.at = scenariotime.Format(time.Duration(*r.At * float64(time.Second)))
 		}
 		if r.Unmet {
 			c.action = "✕ " + c.action

@@ -8,8 +8,8 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
-	"github.com/wlmsim/wlmsim/sim/internal/digest"
 	"github.com/wlmsim/wlmsim/sim/internal/player"
+	"github.com/wlmsim/wlmsim/sim/internal/statedigest"
 )
 
 // commitLog follows the states that a cluster commits, whichever node learns of each first, and however far
@@ -69,7 +69,7 @@ func (l *commitLog) watch(ctx context.Context, c cluster.Command) (done func(*re
 		case outcomeUnknown(err):
 			reproduces := func(before, after *cluster.State) bool {
 				next, err := cluster.Apply(before, c)
-				return err == nil && digest.Of(next) == digest.Of(after)
+				return err == nil && statedigest.Of(next) == statedigest.Of(after)
 			}
 			receipt.Version = sync.OnceValue(func() uint64 { return l.claim(start, reproduces) })
 		default:

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/sim/internal/digest"
+	"github.com/wlmsim/wlmsim/sim/internal/statedigest"
 )
 
 // Digester computes the digests of a node's states. It remembers the last one, since the status
@@ -19,11 +19,11 @@ type digested struct {
 	digest, encoding string
 }
 
-// of returns [digest.Of] a state, and [digest.Encoding].
+// of returns [statedigest.Of] a state, and [statedigest.Encoding].
 func (d *Digester) of(state *cluster.State) (stateDigest, encoding string) {
 	last := d.last.Load()
 	if last == nil || last.state != state {
-		last = &digested{state, digest.Of(state), digest.Encoding()}
+		last = &digested{state, statedigest.Of(state), statedigest.Encoding()}
 		d.last.Store(last)
 	}
 	return last.digest, last.encoding

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/wlmsim/wlmsim/internal/gate"
+	"github.com/wlmsim/wlmsim/internal/faultgate"
 )
 
 // Host applies faults to the sockets of one run of a node.
@@ -23,7 +23,7 @@ type Host struct {
 	cancel context.CancelFunc
 	table  atomic.Pointer[linkTable]
 	open   sync.Map // its keys are the sockets that Close closes
-	paused gate.Gate
+	paused faultgate.Gate
 }
 
 type linkTable struct {

@@ -12,7 +12,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/wlmsim/wlmsim/coordinator/rest"
-	"github.com/wlmsim/wlmsim/internal/redirect"
+	"github.com/wlmsim/wlmsim/internal/httpredirect"
 )
 
 // Message is a client's HTTP request. Empty fields are not sent.
@@ -119,7 +119,7 @@ func (c *Client) DoAt(ctx context.Context, nodeURL string, m Message) Reply {
 	if c.Password != "" {
 		request.SetBasicAuth(c.User, c.Password)
 	}
-	response, err := redirect.Do(c.HTTP, request)
+	response, err := httpredirect.Do(c.HTTP, request)
 	if err != nil {
 		op, ok := errors.AsType[*net.OpError](err)
 		return Reply{Unreachable: ok && op.Op == "dial", Err: err}

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/wlmsim/wlmsim/internal/filetime"
+	"github.com/wlmsim/wlmsim/internal/scenariotime"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -23,7 +23,7 @@ func (o occasion) String() string {
 	case o.request != "":
 		return ": " + o.request
 	case o.start.Valid:
-		return " at " + filetime.Format(o.start.Elapsed)
+		return " at " + scenariotime.Format(o.start.Elapsed)
 	}
 	return ""
 }

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
-	"github.com/wlmsim/wlmsim/internal/filetime"
 	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/scenariotime"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -121,7 +121,7 @@ func (l *Log) endLocked(one *Injection, cause string) {
 
 // describe says when the last fault ended, which nodes had none, and which faults ended early.
 func (f *faults) describe(repeated, unfinished bool) string {
-	text := join("until "+filetime.Format(f.last.at), f.last.cause)
+	text := join("until "+scenariotime.Format(f.last.at), f.last.cause)
 	switch {
 	case f.active > 0 && unfinished:
 		text = "still active"
@@ -138,7 +138,7 @@ func (f *faults) describe(repeated, unfinished bool) string {
 	var early []string
 	for _, e := range f.cutShort {
 		if f.active > 0 || e.at < f.last.at {
-			early = append(early, "on "+e.node+" at "+filetime.Format(e.at))
+			early = append(early, "on "+e.node+" at "+scenariotime.Format(e.at))
 		}
 	}
 	if early == nil {

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/internal/filetime"
 	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/scenariotime"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/nodestate"
 )
@@ -138,5 +138,5 @@ func (l *lag) periodWithoutCounters(id string) string {
 	if !created || endedThen {
 		return "yet"
 	}
-	return "until " + filetime.Format(at)
+	return "until " + scenariotime.Format(at)
 }

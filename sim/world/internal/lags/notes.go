@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/internal/filetime"
 	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/scenariotime"
 	"github.com/wlmsim/wlmsim/sim/internal/steplog"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
@@ -133,7 +133,7 @@ func (w wording) group(id string) string { return cmp.Or(w.groupNames[id], id) }
 
 // span returns a text such as "from 2.01s to 12s".
 func (w wording) span(s span) string {
-	at := func(t time.Time) string { return filetime.Format(max(0, t.Sub(w.zero))) }
+	at := func(t time.Time) string { return scenariotime.Format(max(0, t.Sub(w.zero))) }
 	if s.to.IsZero() {
 		return fmt.Sprintf("from %v to the end", at(s.from))
 	}

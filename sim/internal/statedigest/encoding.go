@@ -1,4 +1,4 @@
-package digest
+package statedigest
 
 import (
 	"crypto/sha256"

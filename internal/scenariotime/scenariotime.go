@@ -1,4 +1,4 @@
-package filetime
+package scenariotime
 
 import (
 	"sync/atomic"

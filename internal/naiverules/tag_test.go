@@ -1,10 +1,10 @@
-package naive_test
+package naiverules_test
 
 import (
 	"fmt"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/internal/naive"
+	"github.com/wlmsim/wlmsim/internal/naiverules"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
@@ -15,8 +15,8 @@ func ExampleTag() {
 	}
 	for _, profile := range []string{wlm.Profile310, wlm.ProfileReviewed} {
 		switches, _ := wlm.Profile(profile)
-		job := naive.Tag(rules, switches, wlm.Principal{User: "etl_night"}, "orders")
-		person := naive.Tag(rules, switches, wlm.Principal{User: "alice"}, "orders-old")
+		job := naiverules.Tag(rules, switches, wlm.Principal{User: "etl_night"}, "orders")
+		person := naiverules.Tag(rules, switches, wlm.Principal{User: "alice"}, "orders-old")
 		fmt.Printf("%s: %q %q\n", profile, job, person)
 	}
 	// Output:

@@ -1,4 +1,4 @@
-package redirect_test
+package httpredirect_test
 
 import (
 	"crypto/tls"
@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/wlmsim/wlmsim/internal/redirect"
+	"github.com/wlmsim/wlmsim/internal/httpredirect"
 )
 
 // chain is a transport that redirects each request to the next of its locations, and then responds with 200.
@@ -41,7 +41,7 @@ func get(t *testing.T, client *http.Client, address string, login func(*http.Req
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, address, nil)
 	require.NoError(t, err)
 	login(request)
-	response, err := redirect.Do(client, request)
+	response, err := httpredirect.Do(client, request)
 	if err != nil {
 		return err
 	}
@@ -80,7 +80,7 @@ func TestCredentialsStayOnTheirHostAndUnderTLS(t *testing.T) {
 					require.Equal(t, c.requests[0].Header.Get("Authorization"), c.requests[1].Header.Get("Authorization"))
 					return
 				}
-				require.ErrorAs(t, err, new(*redirect.Error))
+				require.ErrorAs(t, err, new(*httpredirect.Error))
 				require.Regexp(t, test.refusal, err.Error())
 				require.NotContains(t, err.Error(), "secret")
 				require.Len(t, c.requests, len(route)-1)
