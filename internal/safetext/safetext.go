@@ -35,43 +35,6 @@ func Name(name string) string {
 	return name
 }
 
-// List joins names with commas. After the first most, it only says how many more there are.
-func List(names []string, most int) string {
-	if more := len(names) - most; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), more)
-	}
-	return strings.Join(names, ", ")
-}
-
-// Enumerate joins all items as a sentence does, as in "m1, m2 and m3".
-func Enumerate(items []string) string {
-	last := len(items) - 1
-	if last < 1 {
-		return strings.Join(items, "")
-	}
-	return strings.Join(items[:last], ", ") + " and " + items[last]
-}
-
-// Count returns a number and its noun, such as "1 run" or "2 searches".
-func Count(n int, noun string) string {
-	switch {
-	case n == 1:
-		return "1 " + noun
-	case strings.HasSuffix(noun, "ch"):
-		return fmt.Sprintf("%d %ses", n, noun)
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
-
-// Thousands writes a count with commas, as in "5,119".
-func Thousands(n int) string {
-	text := strconv.Itoa(n)
-	for i := len(text) - 3; i > 0; i -= 3 {
-		text = text[:i] + "," + text[i:]
-	}
-	return text
-}
-
 // Printf writes one line, formatted as by [fmt.Sprintf]. Nothing in it can start another line or a
 // workflow command. A final newline in the format is optional.
 func Printf(w io.Writer, format string, args ...any) {

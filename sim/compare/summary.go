@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/internal/triage"
@@ -189,7 +190,7 @@ func (s *summary) ofUncomparedFailures() string {
 		name = "for example, " + name
 	}
 	return fmt.Sprintf("%s failed in %s and could not be compared (%s)",
-		safetext.Count(len(s.uncomparedFailures), "result"), s.b, name)
+		english.Count(len(s.uncomparedFailures), "result"), s.b, name)
 }
 
 // title returns the file of a result, with its variant.

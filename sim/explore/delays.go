@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/internal/delaynote"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -75,7 +75,7 @@ func (p *program) describeDelay(delayed uint64) string {
 		names = append(names, p.threads[lowestThread(delayed)])
 	}
 	const shownThreads = 6
-	return ", which delays " + safetext.List(names, shownThreads)
+	return ", which delays " + english.List(names, shownThreads)
 }
 
 // delayNote names the failed checks that have failed only in schedules with a [requestDelay]. Without it, the
@@ -102,9 +102,9 @@ func (ex *explorer) delayNote(checks []result.Check) []result.Warning {
 		where = "in a schedule"
 	}
 	message := fmt.Sprintf("%s failed %s in which a request between running nodes was delayed; ",
-		safetext.Enumerate(names), where)
+		english.Enumerate(names), where)
 	if ex.delaying.sought != nil {
-		message += "such delays were allowed because the outcome of " + safetext.Enumerate(ex.delaying.sought) + " was missing; "
+		message += "such delays were allowed because the outcome of " + english.Enumerate(ex.delaying.sought) + " was missing; "
 	}
 	message += "the failure may also happen on a normal network, or only on a slow one: " +
 		"to check it with wlmsim run, write the actions as steps with times such as at: 1s..1.03s"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/internal/triage"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -44,18 +44,18 @@ func listTitle(results []*result.Result) string {
 	case counted == 0 && len(results) > 0:
 		return "The campaign was stopped before anything had finished"
 	case notPassed > 0:
-		title = fmt.Sprintf("%s of %s did not pass", safetext.Thousands(notPassed), safetext.Thousands(counted))
+		title = fmt.Sprintf("%s of %s did not pass", english.Thousands(notPassed), english.Thousands(counted))
 	case counted < len(results):
-		title = safetext.Thousands(counted) + " passed"
+		title = english.Thousands(counted) + " passed"
 	default:
-		title = "All " + safetext.Thousands(counted) + " passed"
+		title = "All " + english.Thousands(counted) + " passed"
 	}
 
 	if failed < notPassed {
-		title += fmt.Sprintf(" (%s failed, %s inconclusive)", safetext.Thousands(failed), safetext.Thousands(notPassed-failed))
+		title += fmt.Sprintf(" (%s failed, %s inconclusive)", english.Thousands(failed), english.Thousands(notPassed-failed))
 	}
 	if n := countOf(results, hasKnownBug); n > 0 {
-		title += "; " + safetext.Thousands(n) + " reproduced a known bug"
+		title += "; " + english.Thousands(n) + " reproduced a known bug"
 	}
 	if counted < len(results) {
 		title += "; the campaign was stopped"
@@ -97,7 +97,7 @@ func seedRows(results []*result.Result, places map[*result.Result]int) (rows []s
 }
 
 func newSeedRow(runs []*result.Result, places map[*result.Result]int) seedRow {
-	row := seedRow{Text: safetext.Thousands(len(runs)) + " runs"}
+	row := seedRow{Text: english.Thousands(len(runs)) + " runs"}
 	for _, r := range runs {
 		if places[r] > 0 {
 			row.Places = append(row.Places, places[r])
@@ -117,10 +117,10 @@ func newSeedRow(runs []*result.Result, places map[*result.Result]int) seedRow {
 		row.Text += fmt.Sprintf("; in seed %d, %s", worst.Seed, worst.Summary)
 	default:
 		if withBug > 0 {
-			row.Text += ", " + safetext.Thousands(withBug) + " with a known bug"
+			row.Text += ", " + english.Thousands(withBug) + " with a known bug"
 		}
 		if withOther > 0 {
-			row.Text += ", " + safetext.Thousands(withOther) + " with a failure that the file expects"
+			row.Text += ", " + english.Thousands(withOther) + " with a failure that the file expects"
 		}
 	}
 	return row

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -107,7 +107,7 @@ func shownSteps(steps []profileRow, alone bool) (shown []profileRow, footer stri
 	}
 	switch {
 	case len(shown) > room:
-		return shown[:room], fmt.Sprintf("The profiles differ in %s.", safetext.Count(len(shown)-room, "more step"))
+		return shown[:room], fmt.Sprintf("The profiles differ in %s.", english.Count(len(shown)-room, "more step"))
 	case steps != nil && !slices.ContainsFunc(shown, profileRow.differs):
 		return shown, "Every step has the same result, so clients see no difference. Click a profile to see its messages."
 	}

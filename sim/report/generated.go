@@ -7,7 +7,7 @@ import (
 	"io"
 	"slices"
 
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
@@ -32,7 +32,7 @@ func writeGeneratedFailure(w io.Writer, r *result.Result, o Options) error {
 	checks, omitted := decisiveChecks(r)
 	p.checks(r, checks)
 	if omitted > 0 {
-		fmt.Fprintf(p, "  ... %s; --verbose shows all\n", safetext.Count(omitted, "other check"))
+		fmt.Fprintf(p, "  ... %s; --verbose shows all\n", english.Count(omitted, "other check"))
 	}
 	p.undecided(r)
 	p.stepRows(r, "; --verbose shows all")

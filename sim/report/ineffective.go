@@ -3,7 +3,7 @@ package report
 import (
 	"fmt"
 
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/sim/internal/draws"
 	"github.com/wlmsim/wlmsim/sim/internal/triage"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -59,7 +59,7 @@ func runsWithIneffectiveFaults(results []*result.Result) (text string) {
 		text = fmt.Sprintf("; %d with a fault that had no effect", runs)
 	}
 	if never > 0 {
-		text += fmt.Sprintf("; %s never took effect", safetext.Count(never, "fault"))
+		text += fmt.Sprintf("; %s never took effect", english.Count(never, "fault"))
 	}
 	return text
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/columns"
 	"github.com/wlmsim/wlmsim/sim/internal/replaycmd"
@@ -79,6 +79,6 @@ func (p *printer) comparedBugs(of *part) {
 		}
 	}
 	for _, s := range all {
-		p.knownBug(s.sentence, s.invariants+" under "+safetext.Enumerate(columnsOf[s]))
+		p.knownBug(s.sentence, s.invariants+" under "+english.Enumerate(columnsOf[s]))
 	}
 }

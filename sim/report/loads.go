@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/sim/columns"
 	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -95,7 +95,7 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 // searchesOfSteps says why the headline of a run has more searches than its table of loads, if it has.
 func (p *printer) searchesOfSteps(r *result.Result) {
 	if n := r.Searches.Sent - outcome.Metrics.Sent.Of(countsOfLoads(r)); n > 0 {
-		note := "(The run's total includes " + safetext.Count(n, "search") + " that the file's steps sent. The tables count only the loads' searches.)"
+		note := "(The run's total includes " + english.Count(n, "search") + " that the file's steps sent. The tables count only the loads' searches.)"
 		fmt.Fprintf(p, "  %s\n", columns.Indent(note, "  ", cmp.Or(p.Width, lineWidth)))
 	}
 }
@@ -202,7 +202,7 @@ func coordinatorsText(load string, runs []*result.Result) string {
 		from = i
 	}
 	if len(parts) > maxNodeParts {
-		return safetext.Count(len(nodes), "node")
+		return english.Count(len(nodes), "node")
 	}
 	return cmp.Or(clean(strings.Join(parts, ",")), absent)
 }
@@ -241,10 +241,10 @@ func metTexts(load string, runs []*result.Result) (texts []string) {
 			m.Description += fmt.Sprintf(", peak %d in use", m.Peak)
 		}
 		if m.Monitored && !m.NotApplied {
-			m.Description += ", would throttle " + safetext.Count(m.WouldThrottle, "attempt")
+			m.Description += ", would throttle " + english.Count(m.WouldThrottle, "attempt")
 		}
 		if len(sums) > 1 {
-			m.Description += " (for " + safetext.Count(m.Attempts, "attempt") + ")"
+			m.Description += " (for " + english.Count(m.Attempts, "attempt") + ")"
 		}
 		texts = append(texts, m.Description)
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/internal/scenariotime"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/columns"
@@ -60,10 +60,10 @@ func (p *printer) stepRows(r *result.Result, hint string) (omitted []result.Step
 
 	lines := p.stepLines(cells[from:to])
 	if from > 0 {
-		lines = slices.Insert(lines, 1, "  ... "+safetext.Count(from, "earlier row")+hint)
+		lines = slices.Insert(lines, 1, "  ... "+english.Count(from, "earlier row")+hint)
 	}
 	if to < len(rows) {
-		lines = append(lines, "  ... "+safetext.Count(len(rows)-to, "later row")+hint)
+		lines = append(lines, "  ... "+english.Count(len(rows)-to, "later row")+hint)
 	}
 	for _, line := range lines {
 		fmt.Fprintln(p, line)

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/columns"
 	"github.com/wlmsim/wlmsim/sim/internal/outcome"
@@ -144,7 +144,7 @@ func (p *printer) timelineRows(r *result.Result) (rows []timelineRow) {
 		case period.Searches.Sent == 0 || len(r.Loads) == 1:
 			rows = append(rows, timelineRow{i, "", period.Searches})
 		case needed > maxTimelineRows && len(period.Loads) > 1 && !p.Verbose:
-			rows = append(rows, timelineRow{i, safetext.Count(len(period.Loads), "load"), period.Searches})
+			rows = append(rows, timelineRow{i, english.Count(len(period.Loads), "load"), period.Searches})
 		default:
 			for _, name := range loadNames(r) {
 				if s, sent := period.Loads[name]; sent {
@@ -172,7 +172,7 @@ func timelineCells(periods []result.Period, rows []timelineRow, shown searchColu
 		case row.searches.Sent > 0:
 			cells = append(cells, append(lead, shown.cells(row.searches)...))
 		case period.InFlight > 0:
-			cells = append(cells, []string{lead[0], fmt.Sprintf("%s (no new searches, %s still in flight)", lead[1], safetext.Count(period.InFlight, "search")), ""})
+			cells = append(cells, []string{lead[0], fmt.Sprintf("%s (no new searches, %s still in flight)", lead[1], english.Count(period.InFlight, "search")), ""})
 		default:
 			cells = append(cells, []string{lead[0], lead[1] + " (" + noSearches + ")", ""})
 		}

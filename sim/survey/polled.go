@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/sim/internal/searchlog"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -364,7 +364,7 @@ func (t *polledTrace) whyEmpty(watched, stalled time.Duration) error {
 	}
 	return fmt.Errorf(
 		"nothing can be sized: the nodes counted %s in %v, but the polls saw none outside system indices; poll for longer (--for), at a busy time",
-		safetext.Count(t.counted, "search"), watched)
+		english.Count(t.counted, "search"), watched)
 }
 
 // leaveOutStalls corrects for stalls, which are unusually long times between two polls. It drops the

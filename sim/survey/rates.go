@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/sim/internal/searchlog"
 )
 
@@ -195,7 +195,7 @@ func (w *watcher) measureGroups() {
 			w.throttled[g.Name] = int(throttled)
 			w.warnings = append(w.warnings, fmt.Sprintf(
 				"group %q throttled %s during sampling: counters and slow logs omit them, so actual demand is higher",
-				g.Name, safetext.Count(int(throttled), "search")))
+				g.Name, english.Count(int(throttled), "search")))
 		}
 	}
 }

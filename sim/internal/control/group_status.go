@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 )
 
 // GroupStatus says what is in force for a workload group on all nodes together. The terminal, the live page
@@ -41,7 +41,7 @@ func (g GroupStatus) String() string {
 	}
 	clauses = append(clauses, g.Outdated...)
 	if g.Unpublished != nil {
-		clauses = append(clauses, "the group is not yet in the cluster state of "+safetext.Enumerate(g.Unpublished))
+		clauses = append(clauses, "the group is not yet in the cluster state of "+english.Enumerate(g.Unpublished))
 	}
 	return strings.Join(clauses, "; ")
 }
@@ -137,7 +137,7 @@ func (s *Status) describeOutdated(views groupViews, current *groupView) (clauses
 		if v.notEnforced != "" {
 			predicate += " (" + v.notEnforced + ")"
 		}
-		clauses = append(clauses, safetext.Enumerate(holders[v])+" still "+predicate)
+		clauses = append(clauses, english.Enumerate(holders[v])+" still "+predicate)
 	}
 	return clauses
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 )
 
 // InjectedFailure is what a PUT /_wlmsim/throttle has left in the cluster state. It is no [Fault]: it outlasts
@@ -64,7 +64,7 @@ func (s *Status) describeOutdatedInjection(now time.Time) string {
 	if names == nil {
 		return ""
 	}
-	return "An injected failure that has ended is still in the outdated cluster state of " + safetext.Enumerate(names)
+	return "An injected failure that has ended is still in the outdated cluster state of " + english.Enumerate(names)
 }
 
 // describe says in sentences what the failure does, and how to end it.

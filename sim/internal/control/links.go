@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/sim/internal/livenet"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -38,7 +38,7 @@ func describeLinks(f *livenet.Fault) string {
 	for _, side := range f.Sides {
 		sides = append(sides, "["+strings.Join(side, ", ")+"]")
 	}
-	where := "between " + safetext.Enumerate(sides)
+	where := "between " + english.Enumerate(sides)
 	if f.OneWay {
 		where = "of the traffic from " + strings.Join(sides, " to ")
 	}

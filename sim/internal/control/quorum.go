@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 )
 
 // voters is a Raft configuration, and the state version at which a node reported it.
@@ -95,10 +95,10 @@ func DescribeCutOff(s *Status) (sentences []string) {
 		}
 	}
 	if fromMajority != nil {
-		sentences = append(sentences, safetext.Enumerate(fromMajority)+" cannot reach a majority of the voting nodes.")
+		sentences = append(sentences, english.Enumerate(fromMajority)+" cannot reach a majority of the voting nodes.")
 	}
 	if fromLeader != nil {
-		sentences = append(sentences, safetext.Enumerate(fromLeader)+" cannot reach the leader.")
+		sentences = append(sentences, english.Enumerate(fromLeader)+" cannot reach the leader.")
 	}
 	return sentences
 }
@@ -106,7 +106,7 @@ func DescribeCutOff(s *Status) (sentences []string) {
 // DescribeAbsentVoters says in sentences which voters are missing and whether the others have a quorum,
 // whether or not there is a leader at the moment. At least one voter must be missing.
 func DescribeAbsentVoters(s *Status) string {
-	missing, active := safetext.Enumerate(s.missingVoters()), len(s.activeVoters())
+	missing, active := english.Enumerate(s.missingVoters()), len(s.activeVoters())
 	others := "The other " + spelled(active)
 	if slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool { return !slices.Contains(s.Voters, n.Name) }) {
 		others += " voters" // Otherwise the number would seem to leave out nodes that are running.
@@ -117,7 +117,7 @@ func DescribeAbsentVoters(s *Status) string {
 	case active >= s.majority():
 		return fmt.Sprintf("%s. %s are partitioned, and have no quorum.", missing, others)
 	}
-	return fmt.Sprintf("%s. A quorum needs %d of the %s.", missing, s.majority(), safetext.Count(len(s.Voters), "voter"))
+	return fmt.Sprintf("%s. A quorum needs %d of the %s.", missing, s.majority(), english.Count(len(s.Voters), "voter"))
 }
 
 // activeVoters returns the voters that are up, and neither paused nor unresponsive.
@@ -155,7 +155,7 @@ func (s *Status) noLeader() string {
 		reasons = append(reasons, "the other voters are partitioned")
 	}
 	return fmt.Sprintf("%s, so the cluster has no leader. An election needs %d of the voters (%s).",
-		safetext.Enumerate(reasons), s.majority(), strings.Join(s.Voters, ", "))
+		english.Enumerate(reasons), s.majority(), strings.Join(s.Voters, ", "))
 }
 
 // missingVoters returns a clause such as "m3 is down" for each state in which voters cannot vote.
@@ -164,7 +164,7 @@ func (s *Status) missingVoters() (clauses []string) {
 		if len(names) == 1 {
 			clauses = append(clauses, names[0]+" is "+state)
 		} else if len(names) > 1 {
-			clauses = append(clauses, safetext.Enumerate(names)+" are "+state)
+			clauses = append(clauses, english.Enumerate(names)+" are "+state)
 		}
 	}
 	add(s.AbsentVoters, "down")

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 )
 
@@ -40,7 +40,7 @@ func (s Searches) String() string {
 		{m.FullPool.Of(c), "from a full thread pool"},
 	}))
 
-	parts = append(parts, safetext.Count(m.Errors.Of(c), "error")+describeErrors(c))
+	parts = append(parts, english.Count(m.Errors.Of(c), "error")+describeErrors(c))
 	addIfAny(m.GaveUp.Of(c), "canceled by the client")
 	addIfAny(m.InFlight.Of(c), "in flight")
 	return strings.Join(parts, ", ")

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 )
 
 // ProgressInterval is the real time between two progress lines of a search.
@@ -35,7 +35,7 @@ func (p *Progress) Due(now time.Time) bool {
 // ProgressLine describes a search that has run some schedules. It leaves out a budget that is 0 or exceeded.
 func ProgressLine(schedules, budget int) string {
 	if budget == 0 || schedules > budget {
-		return "still exploring, after " + safetext.Thousands(schedules) + " schedules"
+		return "still exploring, after " + english.Thousands(schedules) + " schedules"
 	}
-	return fmt.Sprintf("still exploring, after %s of up to %s schedules", safetext.Thousands(schedules), safetext.Thousands(budget))
+	return fmt.Sprintf("still exploring, after %s of up to %s schedules", english.Thousands(schedules), english.Thousands(budget))
 }

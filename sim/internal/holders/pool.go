@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -223,9 +223,9 @@ func (p *poolTally) describeThreads(holder string) string {
 func (p *poolTally) describeHarm() string {
 	switch {
 	case p.partial > 0 && p.rejected > 0:
-		return safetext.Count(p.partial, "other search") + " got only partial results."
+		return english.Count(p.partial, "other search") + " got only partial results."
 	case p.partial > 0:
-		return safetext.Count(p.partial, "search") + " got only partial results."
+		return english.Count(p.partial, "search") + " got only partial results."
 	case p.rejected == 0:
 		return "The affected searches count for another full pool."
 	}

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 )
 
 // maxListed is the most names or ranges of nodes that a description lists.
@@ -75,9 +75,9 @@ func listHolders(holders []string) string {
 // listNames returns a text such as "a, b and c", or "a, b, c and 5 others".
 func listNames(names []string) string {
 	if len(names) > maxListed {
-		return strings.Join(names[:maxListed-1], ", ") + " and " + safetext.Count(len(names)-maxListed+1, "other")
+		return strings.Join(names[:maxListed-1], ", ") + " and " + english.Count(len(names)-maxListed+1, "other")
 	}
-	return safetext.Enumerate(names)
+	return english.Enumerate(names)
 }
 
 // listNodes returns a text such as "c1 and d1..d3" for nodes that are in natural order.
@@ -96,7 +96,7 @@ func listNodes(nodes []string) string {
 		from = i
 	}
 	if len(parts) > maxListed {
-		return safetext.Count(len(nodes), "node")
+		return english.Count(len(nodes), "node")
 	}
 	return listNames(parts)
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/sim/internal/progresstext"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -49,7 +49,7 @@ func (p *Player) awaiting() string {
 			return fmt.Sprintf("load %s to retry at %v", f.Load[i].Name, clients.NextRetry.Round(time.Second))
 		}
 		if n := l.Tally.Counts().InFlight; n > 0 {
-			text := safetext.Count(n, "search") + " of load " + f.Load[i].Name
+			text := english.Count(n, "search") + " of load " + f.Load[i].Name
 			takes := scenario.Duration(0)
 			for _, index := range f.Cluster.Resolve(f.Load[i].Index) {
 				t := cmp.Or(f.Load[i].Takes, f.Cluster.Indices[index].Takes)
@@ -62,7 +62,7 @@ func (p *Player) awaiting() string {
 		}
 	}
 	if n := p.Tally.Counts().InFlight; n > 0 {
-		return safetext.Count(n, "search") + " of steps"
+		return english.Count(n, "search") + " of steps"
 	}
 	return "the steps to finish and the cluster to settle"
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/sim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -86,7 +86,7 @@ func firstMentions(all []mention) []mention {
 	if len(all) <= namedChanges {
 		return all
 	}
-	return append(all[:namedChanges], mention{prefix: safetext.Count(len(all)-namedChanges, "more change")})
+	return append(all[:namedChanges], mention{prefix: english.Count(len(all)-namedChanges, "more change")})
 }
 
 // mentions returns the changes that the label of a period can name, the most important first. ongoing has the
@@ -174,7 +174,7 @@ func bundles(changes []change) (all []bundle) {
 	}
 
 	for i, s := range all {
-		all[i].text = strings.Replace(s.text, s.node, safetext.List(s.nodes, shownNodes), 1)
+		all[i].text = strings.Replace(s.text, s.node, english.List(s.nodes, shownNodes), 1)
 	}
 	return all
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/sim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -133,7 +133,7 @@ func peakOf(f *scenario.File, l *scenario.Load, from, until time.Duration) strin
 	case l.Trace != "":
 		return "up to " + perSecond(float64(busiestSecond(f.Trace(l.Name), from, until)))
 	case l.Clients > 0:
-		return "up to " + safetext.Count(l.Clients, "client")
+		return "up to " + english.Count(l.Clients, "client")
 	case l.Rate.Count > 0:
 		return "up to " + perSecond(float64(burst)*l.Rate.Count/l.Rate.Per.Seconds())
 	case l.Every > 0:

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/internal/steplog"
@@ -92,7 +93,7 @@ func (p *Player) rowText(a *scenario.Action) string {
 		words = append(words, fmt.Sprintf("by %v", written{a.Clock.By}))
 	case a.Name() == "expect" && len(a.Expect) > 0:
 		words = append(words, strings.Fields(string(a.Expect[0]))...)
-		addIf(len(a.Expect) > 1, "(and %s)", safetext.Count(len(a.Expect)-1, "more check"))
+		addIf(len(a.Expect) > 1, "(and %s)", english.Count(len(a.Expect)-1, "more check"))
 	}
 
 	// Limits and counters are per node, so the node of a search or of get_stats always matters.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 )
 
 // stepsBefore names the steps that opened the period in which a time lies, such as "crash of d2". It returns
@@ -58,7 +58,7 @@ func stepsBefore(all []change, seconds float64) string {
 		}
 	}
 	if len(names) > namedChanges {
-		names = append(names[:namedChanges], safetext.Count(len(names)-namedChanges, "more step"))
+		names = append(names[:namedChanges], english.Count(len(names)-namedChanges, "more step"))
 	}
 	return strings.Join(names, " and after ")
 }

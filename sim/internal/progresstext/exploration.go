@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -31,11 +31,11 @@ func (e Exploration) Text(took time.Duration) string {
 
 func (e Exploration) position(took time.Duration) string {
 	if e.Done == 0 || e.Left == 0 {
-		return "at " + safetext.Count(e.Done, "schedule")
+		return "at " + english.Count(e.Done, "schedule")
 	}
 
 	// A total that grows is often a hundred times too low, so it gives no time.
-	done, total := safetext.Thousands(e.Done), safetext.Thousands(e.Done+e.Left)
+	done, total := english.Thousands(e.Done), english.Thousands(e.Done+e.Left)
 	if e.Growing {
 		return fmt.Sprintf("at %s of at least %s schedules", done, total)
 	}

@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 )
 
 // shownGroups is the maximum number of groups that a message lists.
@@ -41,7 +41,7 @@ func ExplainTotal(s *cluster.State, g *cluster.Group, hasDefault func(name strin
 
 	text := "The sum"
 	if len(defaulted) > 0 {
-		text += fmt.Sprintf(" includes %s for %s", DefaultText, safetext.List(defaulted, shownGroups))
+		text += fmt.Sprintf(" includes %s for %s", DefaultText, english.List(defaulted, shownGroups))
 		if total.Cmp(whole) > 0 {
 			return text + ": lower a cpu limit, or write other resource_limits"
 		}

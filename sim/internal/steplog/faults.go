@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/internal/scenariotime"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -131,7 +131,7 @@ func (f *faults) describe(repeated, unfinished bool) string {
 		text = "the last repetition lasted " + text
 	}
 	if f.leftOut != nil {
-		text = join(text, "not on "+safetext.List(f.leftOut, maxNames))
+		text = join(text, "not on "+english.List(f.leftOut, maxNames))
 	}
 	text = join(text, f.incomplete)
 
@@ -144,9 +144,9 @@ func (f *faults) describe(repeated, unfinished bool) string {
 	if early == nil {
 		return text
 	}
-	return join(text, "ended early "+safetext.List(early, maxNames))
+	return join(text, "ended early "+english.List(early, maxNames))
 }
 
 func (f *faults) describeTargets() string {
-	return "targeted " + strings.ReplaceAll(safetext.List(f.targets, maxNames), "|", " | ")
+	return "targeted " + strings.ReplaceAll(english.List(f.targets, maxNames), "|", " | ")
 }

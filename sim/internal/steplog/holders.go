@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/nodestate"
 )
@@ -103,7 +103,7 @@ func (h *holders) describe(held []sighting, limit int, noun string) string {
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	who := safetext.List(slices.Compact(names), maxNames)
+	who := english.List(slices.Compact(names), maxNames)
 	switch {
 	case len(held) == 0:
 		return ""

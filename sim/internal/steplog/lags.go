@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/internal/scenariotime"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/nodestate"
@@ -122,7 +122,7 @@ func (l *lag) describe() string {
 		if len(groups[period]) > 1 {
 			format = "groups %s have no stats counters %s"
 		}
-		clauses = append(clauses, fmt.Sprintf(format, safetext.List(groups[period], maxNames), period))
+		clauses = append(clauses, fmt.Sprintf(format, english.List(groups[period], maxNames), period))
 	}
 	if len(periods) > maxNames {
 		clauses = append(clauses, "others wait longer")

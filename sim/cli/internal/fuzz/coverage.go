@@ -8,8 +8,8 @@ import (
 	"sync"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/internal/rarepath"
-	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -88,7 +88,7 @@ func ExpectedFailures(results []*result.Result) (counts []string) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(tests)) {
-		counts = append(counts, name+" in "+safetext.Count(tests[name], "test"))
+		counts = append(counts, name+" in "+english.Count(tests[name], "test"))
 	}
 	return counts
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/sim/internal/control"
 	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 )
@@ -108,7 +108,7 @@ func (j *journal) begin(e *event, size int) bool {
 	// The request waits for the stop, so that the last counters do not include it.
 	if tooMany || tooLarge {
 		j.stopEarly(fmt.Sprintf("it is full (%s events, or %d MiB of names and updates)",
-			safetext.Thousands(maxEvents), maxTextBytes>>20))
+			english.Thousands(maxEvents), maxTextBytes>>20))
 	}
 	return recorded
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/narration"
 	"github.com/wlmsim/wlmsim/sim/internal/nodestate"
@@ -203,7 +203,7 @@ func (cs *charts) finish() []*Bucket {
 		if inSeveral[who] && b.by != cluster.ByGroup {
 			who += " in " + b.group
 		}
-		b.Title = fmt.Sprintf("%s on %s: %s throttled", who, cmp.Or(b.node, "all nodes (shared limit)"), safetext.Count(b.Throttled, "attempt"))
+		b.Title = fmt.Sprintf("%s on %s: %s throttled", who, cmp.Or(b.node, "all nodes (shared limit)"), english.Count(b.Throttled, "attempt"))
 		if b.Shared && b.Throttled > 0 {
 			b.Title += " (" + describeCauses(b.causes) + ")"
 		}
@@ -215,7 +215,7 @@ func describeCauses(counts map[string]int) string {
 	var parts []string
 	for _, cause := range outcome.Causes() {
 		if n := counts[cause.Name]; n > 0 {
-			parts = append(parts, safetext.Thousands(n)+" "+cause.Label)
+			parts = append(parts, english.Thousands(n)+" "+cause.Label)
 		}
 	}
 	return strings.Join(parts, ", ")

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/wlm"
 )
@@ -63,7 +63,7 @@ func sentence(clauses []string) string {
 	if len(clauses) > 1 && slices.ContainsFunc(clauses[:len(clauses)-1], isPunctuated) {
 		return strings.Join(clauses, "; it ")
 	}
-	return safetext.Enumerate(clauses)
+	return english.Enumerate(clauses)
 }
 
 // quoted returns a name in quotes, or a description if the result does not have that name.
@@ -83,7 +83,7 @@ func describeNewGroups(groups []string) string {
 	if len(names) == 1 {
 		return "group " + names[0] + ", which has no counters yet"
 	}
-	return "groups " + safetext.List(names, maxListed) + ", which have no counters yet"
+	return "groups " + english.List(names, maxListed) + ", which have no counters yet"
 }
 
 // nameGroups puts the names of groups in place of their IDs.

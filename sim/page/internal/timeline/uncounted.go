@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/narration"
 	"github.com/wlmsim/wlmsim/sim/internal/nodestate"
@@ -166,5 +166,5 @@ func (u *uncountedPermits) describeDropped(i int) string {
 	case 1:
 		return fmt.Sprintf("the shared permit of search %s, which is still running", names[0])
 	}
-	return fmt.Sprintf("the shared permits of searches %s, which are still running", safetext.List(names, maxListed))
+	return fmt.Sprintf("the shared permits of searches %s, which are still running", english.List(names, maxListed))
 }

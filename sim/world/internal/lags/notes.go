@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/internal/scenariotime"
 	"github.com/wlmsim/wlmsim/sim/internal/steplog"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -63,7 +63,7 @@ func (w wording) outdatedLimits(all []*outdatedLimit) (notes []string) {
 		notes = append(notes, text)
 	}
 	if otherNodes != nil {
-		notes = append(notes, listNames(otherNodes)+" used "+safetext.Count(len(otherNodes), "more outdated limit"))
+		notes = append(notes, listNames(otherNodes)+" used "+english.Count(len(otherNodes), "more outdated limit"))
 	}
 	return notes
 }
@@ -142,5 +142,5 @@ func (w wording) span(s span) string {
 
 // listNames lists the distinct names, in sorted order.
 func listNames(names []string) string {
-	return safetext.List(slices.Compact(slices.Sorted(slices.Values(names))), maxNames)
+	return english.List(slices.Compact(slices.Sorted(slices.Values(names))), maxNames)
 }
