@@ -37,8 +37,8 @@ const (
 
 // messages returns the messages of searches, and the way of each cluster state from the leader to the other nodes.
 // It also tells each search where its name has gone.
-func (b *run) messages() []*Message {
-	m := matcher{
+func (b *runBuilder) messages() []*Message {
+	m := messageMatcher{
 		all: []*Message{}, headerLeaks: leaksHeader(b.result),
 		searches: map[*Client]*searchMessages{}, outages: outages{down: map[string]time.Duration{}},
 	}
@@ -68,12 +68,12 @@ func leaksHeader(r *result.Result) bool {
 	return false
 }
 
-// matcher works out what each message of a search was for, and what became of it.
+// messageMatcher works out what each message of a search was for, and what became of it.
 //
 // The event "message.lost" says only that the sender of a request has stopped waiting, as a cancelled search does
 // at once. The request may still arrive. The history then takes that arrival for the arrival of the search's next
 // message to the same node.
-type matcher struct {
+type messageMatcher struct {
 	all         []*Message
 	headerLeaks bool
 	searches    map[*Client]*searchMessages
@@ -90,7 +90,7 @@ type searchMessages struct {
 	misleading []*Message
 }
 
-func (m *matcher) observe(e *history.Event, c *Client) {
+func (m *messageMatcher) observe(e *history.Event, c *Client) {
 	s := m.searches[c]
 	if s == nil {
 		s = &searchMessages{}
@@ -119,7 +119,7 @@ func (m *matcher) observe(e *history.Event, c *Client) {
 	}
 }
 
-func (m *matcher) decideFate(message *Message, s *searchMessages, abandoned bool) {
+func (m *messageMatcher) decideFate(message *Message, s *searchMessages, abandoned bool) {
 	sameWay := func(other *Message) bool { return other.From == message.From && other.To == message.To }
 	switch i := slices.IndexFunc(s.misleading, sameWay); {
 	case abandoned && m.outages.between(message):
@@ -137,7 +137,7 @@ func (m *matcher) decideFate(message *Message, s *searchMessages, abandoned bool
 
 // classifyRequest tells a request for a shared permit from the first requests to the shards, and notes which of
 // them carry a name. Later messages can be of any kind.
-func (m *matcher) classifyRequest(request *Message, s *searchMessages, c *Client) {
+func (m *messageMatcher) classifyRequest(request *Message, s *searchMessages, c *Client) {
 	hasPrincipal := c.principal.user.hash != "" || c.principal.role.hash != ""
 	switch {
 	case s.permitBy != "" && (s.answered == nil || request.Sent < s.answered.At):

@@ -56,9 +56,9 @@ const (
 	wrongDecision
 )
 
-// run has what is known of a run's events. Each of its stages reads all of them, because what a row says can
+// runBuilder has what is known of a run's events. Each of its stages reads all of them, because what a row says can
 // depend on later events.
-type run struct {
+type runBuilder struct {
 	result    *result.Result
 	events    []history.Event
 	narrator  *narration.Narrator
@@ -73,7 +73,7 @@ func OfRun(r *result.Result, events []history.Event) *Run {
 	nameGroups(events, r.Names)
 	shiftToFileClock(events, r)
 	narrator := narration.New(events)
-	b := &run{result: r, events: events, narrator: narrator}
+	b := &runBuilder{result: r, events: events, narrator: narrator}
 	b.clients = findClients(r, events, narrator)
 	b.commits = findCommits(r, events, narrator)
 	b.releases = findReleases(events, narrator)
@@ -105,7 +105,7 @@ func shiftToFileClock(events []history.Event, r *result.Result) {
 }
 
 // rows puts the consecutive events that one search, client or node has at one instant into one row.
-func (b *run) rows() (rows []*RunRow) {
+func (b *runBuilder) rows() (rows []*RunRow) {
 	var row *RunRow
 	var earlier versionSpan // of the publications that row has left out
 	begun := begunSearches{}
@@ -158,7 +158,7 @@ type actor struct {
 
 func (r *RunRow) actor() actor { return actor{r.Client, r.Node} }
 
-func (b *run) actorOf(i int) actor {
+func (b *runBuilder) actorOf(i int) actor {
 	e, c := &b.events[i], b.clients.of[i]
 	switch {
 	case c == nil:
@@ -170,7 +170,7 @@ func (b *run) actorOf(i int) actor {
 }
 
 // beginsRow reports whether an event needs a row of its own, although the same actor is in the row before.
-func (b *run) beginsRow(i int, before *RunRow) bool {
+func (b *runBuilder) beginsRow(i int, before *RunRow) bool {
 	isFault := func(e *history.Event) bool { return e.Kind == history.FaultBegin || e.Kind == history.FaultEnd }
 	e, first := &b.events[i], &b.events[before.first]
 	switch {
@@ -185,7 +185,7 @@ func (b *run) beginsRow(i int, before *RunRow) bool {
 	return false
 }
 
-func (b *run) newRow(i int, by actor) *RunRow {
+func (b *runBuilder) newRow(i int, by actor) *RunRow {
 	e := &b.events[i]
 	row := &RunRow{Row: Row{Number: e.Seq, Name: e.Node}, At: e.At, Client: by.client, Node: by.node, first: i, node: e.Node}
 	if c := b.clients.of[i]; c != nil {
@@ -198,7 +198,7 @@ func (b *run) newRow(i int, by actor) *RunRow {
 }
 
 // add extends a row by an event, which may have no words.
-func (b *run) add(row *RunRow, i int, said clause) {
+func (b *runBuilder) add(row *RunRow, i int, said clause) {
 	e := &b.events[i]
 	row.last = i
 	row.Interest = max(row.Interest, said.interest)
@@ -243,7 +243,7 @@ func (r *RunRow) addGroup(group string) {
 
 // addPanels gives each row the state of its node. It follows the nodes anyway, so it also returns the charts
 // of the buckets.
-func (b *run) addPanels(rows []*RunRow) []*Bucket {
+func (b *runBuilder) addPanels(rows []*RunRow) []*Bucket {
 	panels := newPanels(nodestate.LimitsOfRun(b.result), b.uncounted, "an empty state")
 	charts := newCharts(panels.nodes, b.uncounted)
 	limits := newLimitChanges(b.result)
@@ -287,7 +287,7 @@ func (b *run) addPanels(rows []*RunRow) []*Bucket {
 	return charts.finish()
 }
 
-func (b *run) lasts(from, until int) bool { return lasts(b.events, from, until) }
+func (b *runBuilder) lasts(from, until int) bool { return lasts(b.events, from, until) }
 
 // lasts reports whether time passes between two events. Less than a millisecond does not count, since in a live
 // run every step takes some time. until may be the number of events.

@@ -79,7 +79,7 @@ steps:
 			if testing.Short() && strings.HasSuffix(c.scenario, ".yaml") {
 				t.Skip("slow")
 			}
-			r := run(t, c.scenario, "")
+			r := runBuilder(t, c.scenario, "")
 			requireLines(t, describeRun(timeline.OfRun(r, r.History.Events())), c.want, c.never)
 		})
 	}
@@ -173,7 +173,7 @@ func TestPanelAgreesWithTheLanesOnSharedPermits(t *testing.T) {
 			text += fmt.Sprintf("- {at: %dms, %s, for: %s}\n", 1000+2000*i+random.IntN(2000), pick(faults...), pick("500ms", "3s", "40s"))
 		}
 
-		r := run(t, text, "")
+		r := runBuilder(t, text, "")
 		got := timeline.OfRun(r, r.History.Events())
 		holds := map[string]bool{} // by search
 		names := map[int]string{}  // by the place of a client
@@ -203,7 +203,7 @@ func TestPanelAgreesWithTheLanesOnSharedPermits(t *testing.T) {
 }
 
 func TestSearchThatHasItsResultsKeepsThePermitOfACrashedOwner(t *testing.T) {
-	r := run(t, `
+	r := runBuilder(t, `
 cluster: {managers: 1, data: 2}
 groups: {g: {shared_limit: 1}}
 steps:
