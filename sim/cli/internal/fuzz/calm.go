@@ -5,7 +5,7 @@ import "time"
 // writeCalmCluster writes an idle cluster in which one thing happens at a time. No other
 // fault can excuse a leaked shared permit, and the number of throttled searches is known.
 func (g *generator) writeCalmCluster() {
-	t := &timeline{generator: g}
+	t := &episodeWriter{generator: g}
 	limit := 1 + g.IntN(3)
 	g.printf("cluster: {managers: 1, data: 1, coordinators: 1}")
 	g.printf("groups:\n  fits: {node_limit: 4, shared_limit: 1}\n  moves: {shared_limit: %d, by: username}", limit)

@@ -8,7 +8,7 @@ import (
 // writeCrowd writes a cluster with large numbers and no faults: a limit above ten, hundreds of
 // users who hold permits at once and come back, and dozens of groups.
 func (g *generator) writeCrowd() {
-	t := &timeline{generator: g, nodes: []string{"m1", "d1", "d2"}}
+	t := &episodeWriter{generator: g, nodes: []string{"m1", "d1", "d2"}}
 	// The limit is a little above a power of two or ten.
 	capacity := pick(g, 11, 17, 33, 65, 101, 129, 257) + g.IntN(10)
 	users, groups := pick(g, 200, 400, 400, 800, 1600), pick(g, 20, 40, 80)

@@ -18,47 +18,47 @@ const (
 // If everything healed, the outsider could hide a node that is stuck, by winning the election itself.
 //
 // The core has a last fault meanwhile. One of its managers misses a write, so only the other can win.
-func (t *timeline) healMajority(outsider string) {
+func (w *episodeWriter) healMajority(outsider string) {
 	isOutsider := func(node string) bool { return node == outsider }
-	core := slices.DeleteFunc(slices.Clone(t.nodes), isOutsider)
-	voters := slices.DeleteFunc(slices.Sorted(slices.Values(t.managers)), isOutsider)
+	core := slices.DeleteFunc(slices.Clone(w.nodes), isOutsider)
+	voters := slices.DeleteFunc(slices.Sorted(slices.Values(w.managers)), isOutsider)
 
-	t.now = max(t.now, t.faultsEnd) + 5*time.Second
-	t.step(0, "lead: %s", pick(t.generator, outsider, outsider, outsider, voters[0], voters[1]))
-	t.now += 2 * time.Second
-	healed := 4*time.Second + t.upTo(pick(t.generator, 12*time.Second, 12*time.Second, 45*time.Second))
-	behind := pick(t.generator, voters...)
-	t.step(0, "%s, for: %v", t.outage(behind), healed)
-	if other := pick(t.generator, core...); other != behind && t.chance(50) {
-		t.step(2*time.Second, "%s, for: %v", t.outage(other), healed-2*time.Second)
+	w.now = max(w.now, w.faultsEnd) + 5*time.Second
+	w.step(0, "lead: %s", pick(w.generator, outsider, outsider, outsider, voters[0], voters[1]))
+	w.now += 2 * time.Second
+	healed := 4*time.Second + w.upTo(pick(w.generator, 12*time.Second, 12*time.Second, 45*time.Second))
+	behind := pick(w.generator, voters...)
+	w.step(0, "%s, for: %v", w.outage(behind), healed)
+	if other := pick(w.generator, core...); other != behind && w.chance(50) {
+		w.step(2*time.Second, "%s, for: %v", w.outage(other), healed-2*time.Second)
 	}
 	// This is the write that the manager misses. The setting and its value are arbitrary.
-	t.step(time.Second, "put_settings: {search.max_keep_alive: 1h}, via: %s", outsider)
+	w.step(time.Second, "put_settings: {search.max_keep_alive: 1h}, via: %s", outsider)
 
 	loss, deadline := "crash: "+outsider, healed+livenessDeadline
-	if t.chance(40) {
-		loss = pick(t.generator, "pause: "+outsider, "link: ["+outsider+", rest], loss: 1")
-		if t.openSearchDetection { // A paused follower begins its checks only when it resumes.
+	if w.chance(40) {
+		loss = pick(w.generator, "pause: "+outsider, "link: ["+outsider+", rest], loss: 1")
+		if w.openSearchDetection { // A paused follower begins its checks only when it resumes.
 			deadline += leaderChecks
 		}
 	}
-	lost := 2*time.Second + t.upTo(time.Second)
-	t.step(lost, "%s, for: %v", loss, deadline+2*time.Second-lost)
+	lost := 2*time.Second + w.upTo(time.Second)
+	w.step(lost, "%s, for: %v", loss, deadline+2*time.Second-lost)
 
 	// The number of members is a lower bound: a node that missed the news may still count the outsider.
 	// The request is a read, since a write may wait in the leader's queue for a silent outsider.
-	t.printf("  # Only %s is still away. All other faults ended %v earlier.", outsider, deadline-healed)
+	w.printf("  # Only %s is still away. All other faults ended %v earlier.", outsider, deadline-healed)
 	for _, node := range core {
 		hasLeader := fmt.Sprintf("state.%s.leader in [%q, %q]", node, voters[0], voters[1])
-		t.step(deadline, "expect: ['%s', state.%s.members >= %d]", hasLeader, node, len(core))
-		t.step(deadline, "get_groups: %s, via: %s, expect: [200, took < 2s]", t.newID(), node)
+		w.step(deadline, "expect: ['%s', state.%s.members >= %d]", hasLeader, node, len(core))
+		w.step(deadline, "get_groups: %s, via: %s, expect: [200, took < 2s]", w.newID(), node)
 	}
-	t.now += deadline + 2*time.Second
+	w.now += deadline + 2*time.Second
 }
 
 // outage returns a fault that keeps a node from taking part in an election in time.
-func (t *timeline) outage(node string) string {
+func (w *episodeWriter) outage(node string) string {
 	link := "link: [" + node + ", rest], "
 	pause, partition := "pause: "+node, link+"loss: 1"
-	return pick(t.generator, pause, pause, partition, partition, link+"latency: 1s", "crash: "+node)
+	return pick(w.generator, pause, pause, partition, partition, link+"latency: 1s", "crash: "+node)
 }

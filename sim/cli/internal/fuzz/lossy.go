@@ -6,7 +6,7 @@ import "time"
 // are lost and members are dropped without any injected fault. Since any request may fail, the test has
 // no expectations, and no step that depends on another.
 func (g *generator) writeLossyCluster() {
-	t := &timeline{generator: g, now: time.Second}
+	t := &episodeWriter{generator: g, now: time.Second}
 	t.writeNodes()
 	loss := pick(g, 0.02, 0.1, 0.25, 0.4)
 	if len(t.managers) > 1 {

@@ -12,43 +12,43 @@ const ruleDelay = 1100 * ms
 
 // write sends a request whose step has the given id. One node gets the same searches just before
 // the request and after its response. The first ones fill whatever that node caches, and the
-// reference model judges the second ones by the new state. They take 1ns, as probes do; see [timeline.writeProbes].
-func (t *timeline) write(at time.Duration, step, id, via string) {
-	reader := t.anyNode()
-	reads, delay := t.readsOf(step)
+// reference model judges the second ones by the new state. They take 1ns, as probes do; see [episodeWriter.writeProbes].
+func (w *episodeWriter) write(at time.Duration, step, id, via string) {
+	reader := w.anyNode()
+	reads, delay := w.readsOf(step)
 	read := func(fields string) string {
-		return fmt.Sprintf("search: %s, via: %s%s, size: 0, takes: 1ns", t.newID(), reader, fields)
+		return fmt.Sprintf("search: %s, via: %s%s, size: 0, takes: 1ns", w.newID(), reader, fields)
 	}
 	for _, fields := range reads {
-		t.step(max(0, at-20*ms), "%s", read(fields))
+		w.step(max(0, at-20*ms), "%s", read(fields))
 	}
-	t.step(at, "%s, via: %s", step, via)
+	w.step(at, "%s, via: %s", step, via)
 	for _, fields := range reads {
-		t.printf("  - {after: %s, at: %v, %s}", id, delay, read(fields))
+		w.printf("  - {after: %s, at: %v, %s}", id, delay, read(fields))
 	}
 }
 
-// writeStep is [timeline.write] through any node, for a step that has no id yet.
-func (t *timeline) writeStep(at time.Duration, format string, args ...any) {
-	id := t.newID()
-	t.write(at, fmt.Sprintf(format, args...)+", id: "+id, id, t.anyNode())
+// writeStep is [episodeWriter.write] through any node, for a step that has no id yet.
+func (w *episodeWriter) writeStep(at time.Duration, format string, args ...any) {
+	id := w.newID()
+	w.write(at, fmt.Sprintf(format, args...)+", id: "+id, id, w.anyNode())
 }
 
 // readsOf returns the fields of a search for each way in which a step's change can show, and
 // how long after its response it must show.
-func (t *timeline) readsOf(step string) (reads []string, delay time.Duration) {
+func (w *episodeWriter) readsOf(step string) (reads []string, delay time.Duration) {
 	action, rest, _ := strings.Cut(step, ": ")
 	name, _, _ := strings.Cut(rest, ",")
-	byRule := func(index string) string { return fmt.Sprintf(", user: %+q, index: %s", t.users[0], index) }
+	byRule := func(index string) string { return fmt.Sprintf(", user: %+q, index: %s", w.users[0], index) }
 	switch action {
 	case "create_index", "delete_index":
 		return []string{", index: " + name, ", index: " + alias, `, index: "` + name[:1] + `*"`, `, index: "*"`}, 0
 	case "put_group", "delete_group":
-		return []string{t.hotBucket(name) + ", index: other", byRule("logs")}, 0
+		return []string{w.hotBucket(name) + ", index: other", byRule("logs")}, 0
 	case "put_rule", "delete_rule":
 		return []string{byRule("logs"), byRule("other"), byRule("zones"), byRule(alias)}, ruleDelay
 	case "put_settings":
-		return []string{t.hotBucket(t.group) + ", index: logs"}, 0
+		return []string{w.hotBucket(w.group) + ", index: logs"}, 0
 	}
 	return nil, 0 // The step changes nothing.
 }

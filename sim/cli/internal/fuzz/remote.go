@@ -6,8 +6,8 @@ import (
 )
 
 // writeRemote declares a remote cluster whose rule assigns searches to a small bucket.
-func (t *timeline) writeRemote() {
-	g := t.generator
+func (w *episodeWriter) writeRemote() {
+	g := w.generator
 	g.printf("remotes:\n  far:\n    skip_unavailable: %t\n    latency: %s", g.chance(50), pick(g, "1ms", "5ms..30ms"))
 	g.printf("    cluster: {data: %d, indices: {logs: {shards: 2}}%s}",
 		pick(g, 1, 1, 2), g.maybe(20, ", workers: 1, queue: 2"))
@@ -15,21 +15,21 @@ func (t *timeline) writeRemote() {
 }
 
 // remoteSearch is a cross-cluster search. Only one without a group meets the remote's limit.
-func (t *timeline) remoteSearch(at time.Duration) {
-	g := t.generator
-	fields := fmt.Sprintf("index: %q, takes: %v%s", pick(g, "far:logs", "logs,far:logs", "*:l*"), t.upTo(400*ms),
+func (w *episodeWriter) remoteSearch(at time.Duration) {
+	g := w.generator
+	fields := fmt.Sprintf("index: %q, takes: %v%s", pick(g, "far:logs", "logs,far:logs", "*:l*"), w.upTo(400*ms),
 		g.maybe(25, ", ccs_minimize_roundtrips: false")+g.maybe(20, ", scroll: 1s")+g.options())
 	if g.chance(30) {
-		t.step(at, `search: %s, via: %s, index: "far:logs", searches: 3`, t.newID(), t.anyNode())
+		w.step(at, `search: %s, via: %s, index: "far:logs", searches: 3`, w.newID(), w.anyNode())
 	}
-	id := t.newID()
-	t.searchAs(id, at, fields)
+	id := w.newID()
+	w.searchAs(id, at, fields)
 	if g.chance(20) {
-		t.step(at+t.upTo(100*ms), "end: %s", id)
+		w.step(at+w.upTo(100*ms), "end: %s", id)
 	}
 }
 
-func (t *timeline) disturbRemote() { t.fault(t.remoteFault()) }
+func (w *episodeWriter) disturbRemote() { w.fault(w.remoteFault()) }
 
 func (g *generator) remoteFault() string {
 	return pick(g, "link: [far, rest], loss: 1", "link: [far, rest], latency: 100ms..500ms", "crash: far", "crash: far-d1")

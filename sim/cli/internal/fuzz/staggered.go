@@ -17,7 +17,7 @@ func isStaggered(seed uint64) bool { return seed%4000/1000 == 1 && seed%10 != 0 
 // the checks allow for a join. Since any request may fail, the test has no expectations.
 func (g *generator) writeStaggeredCluster() {
 	g.combined = g.chance(50)
-	t := &timeline{generator: g, managers: []string{"m1", "m2", "m3"}, data: []string{"d1", "d2"}}
+	t := &episodeWriter{generator: g, managers: []string{"m1", "m2", "m3"}, data: []string{"d1", "d2"}}
 	if !g.combined {
 		t.managers = t.managers[:pick(g, 1, 3)]
 	}
@@ -49,15 +49,15 @@ func (g *generator) writeStaggeredCluster() {
 }
 
 // borderlineLatency returns a latency, or a range of them, between 20 and 60 ms.
-func (t *timeline) borderlineLatency() string {
-	return t.maybe(30, "20ms..") + (20*ms + t.upTo(40*ms)).String()
+func (w *episodeWriter) borderlineLatency() string {
+	return w.maybe(30, "20ms..") + (20*ms + w.upTo(40*ms)).String()
 }
 
 // staggerLinkFaults writes faults on the links of one node. They overlap, and each has its own end.
-func (t *timeline) staggerLinkFaults() {
-	node := t.anyNode()
-	for _, other := range slices.DeleteFunc(slices.Clone(t.nodes), func(n string) bool { return n == node }) {
-		fault := pick(t.generator, "loss: 1", "loss: 1", "loss: 1", "loss: 1, one_way: true", "latency: "+t.borderlineLatency())
-		t.step(t.upTo(2*time.Second), "link: [%s, %s], %s, for: %v", node, other, fault, 2*time.Second+t.upTo(28*time.Second))
+func (w *episodeWriter) staggerLinkFaults() {
+	node := w.anyNode()
+	for _, other := range slices.DeleteFunc(slices.Clone(w.nodes), func(n string) bool { return n == node }) {
+		fault := pick(w.generator, "loss: 1", "loss: 1", "loss: 1", "loss: 1, one_way: true", "latency: "+w.borderlineLatency())
+		w.step(w.upTo(2*time.Second), "link: [%s, %s], %s, for: %v", node, other, fault, 2*time.Second+w.upTo(28*time.Second))
 	}
 }

@@ -30,7 +30,7 @@ type burst struct {
 
 // addBursts adds the searches as steps. It adds nothing and returns false if the steps would be too many, or
 // could not have the users' roles.
-func (d *draft) addBursts(searches []search, times *timeline) bool {
+func (d *draft) addBursts(searches []search, times *overlapIndex) bool {
 	bursts, withinLimit := burstsOf(searches, times)
 	if !withinLimit {
 		return false
@@ -54,7 +54,7 @@ func (d *draft) addBursts(searches []search, times *timeline) bool {
 	return true
 }
 
-func burstsOf(searches []search, times *timeline) (bursts []*burst, ok bool) {
+func burstsOf(searches []search, times *overlapIndex) (bursts []*burst, ok bool) {
 	type burstKey struct {
 		node     string
 		request  *request
@@ -81,7 +81,7 @@ func burstsOf(searches []search, times *timeline) (bursts []*burst, ok bool) {
 // isConcurrentWith reports whether a search can move to the start of the burst. That must hold under another limit
 // too: 429s that are 20 ms apart, for searches of 5 ms, would not have overlapped if they had been admitted.
 // So a search must begin in the first quarter of the burst's service time, which leaves most of it overlapping.
-func (b *burst) isConcurrentWith(s *search, times *timeline) bool {
+func (b *burst) isConcurrentWith(s *search, times *overlapIndex) bool {
 	length, fixed := b.fixedTime()
 	if !fixed {
 		length = b.to - b.from
