@@ -79,7 +79,7 @@ func (sc *scenarioCluster) awaitApplied() {
 // midway. create then waits for the outcome, and proposes the command again unless its object exists.
 func (inc *incarnation) create(c cluster.Command, exists func(*cluster.State) bool) error {
 	w := inc.m.w
-	_, err := inc.front.Propose(w.player.Context(), c)
+	_, err := inc.recorder.Propose(w.player.Context(), c)
 	if cluster.KindOf(err) != cluster.OutcomeUnknown {
 		return err
 	}
@@ -98,7 +98,7 @@ func (inc *incarnation) create(c cluster.Command, exists func(*cluster.State) bo
 		if cluster.KindOf(err) != cluster.OutcomeUnknown || attempt == createAttempts {
 			return err
 		}
-		_, err = inc.front.Propose(w.player.Context(), c)
+		_, err = inc.recorder.Propose(w.player.Context(), c)
 	}
 	return nil
 }
