@@ -19,7 +19,7 @@ func (p *pair) metrics(migrated bool) (rows [][]string) {
 		slices.Sort(loads)
 		loads = slices.Compact(loads)
 	}
-	isOnlyLoad := func(r one) bool { return len(loads) == 1 && r.Loads[loads[0]].Sent == r.Searches.Sent }
+	isOnlyLoad := func(r storedResult) bool { return len(loads) == 1 && r.Loads[loads[0]].Sent == r.Searches.Sent }
 	if !isOnlyLoad(p.a) || !isOnlyLoad(p.b) {
 		rows = p.metricsOf("searches ", func(r *result.Result) result.Searches { return r.Searches })
 	}
@@ -55,7 +55,7 @@ func milliseconds(ms float64) string {
 }
 
 // counters returns the counters of each group, as the reports name them.
-func counters(r one) map[string]string {
+func counters(r storedResult) map[string]string {
 	all := map[string]string{}
 	for name, group := range r.Groups {
 		for _, counter := range groupstats.Of(group) {

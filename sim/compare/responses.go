@@ -11,7 +11,7 @@ import (
 
 // responses returns the statuses of each search of a step, in the order in which its repetitions were sent. A
 // repetition without a response has status 0.
-func (p *pair) responses(r one, events []history.Event) map[string][]int {
+func (p *pair) responses(r storedResult, events []history.Event) map[string][]int {
 	statuses := map[string][]int{} // by the name of the step's search
 	type repetition struct {
 		name  string
@@ -64,7 +64,7 @@ func responseRows(search string, a, b []int) (rows [][]string) {
 }
 
 // isOfLoad reports whether a load has sent the search with this name, such as "web-17".
-func (p *pair) isOfLoad(r one, search string) bool {
+func (p *pair) isOfLoad(r storedResult, search string) bool {
 	if p.a.Migrated || p.b.Migrated { // A migrated result does not name its loads.
 		return strings.HasSuffix(withoutNumber(search), "-")
 	}

@@ -22,7 +22,7 @@ func TestRepetitionsAreListedInTheOrderOfSending(t *testing.T) {
 	for range 4 {
 		events = append(events, sent("c"), answered("c", 200))
 	}
-	r := one{Result: &result.Result{Loads: map[string]result.Searches{"web": {}}}}
+	r := storedResult{Result: &result.Result{Loads: map[string]result.Searches{"web": {}}}}
 	p := pair{r, r}
 	statuses := p.responses(r, events)
 	require.Len(t, statuses, 2)

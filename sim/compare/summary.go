@@ -21,7 +21,7 @@ type summary struct {
 	differing []differingPair  // the worst change first
 	counts    [stillPasses]int // the number of pairs with each change, except stillPasses
 	// uncomparedFailures has the failed results of folder b that have no partner, or whose pair has a stopped run.
-	uncomparedFailures []one
+	uncomparedFailures []storedResult
 	alone              int  // the number of results that are in only one folder
 	hasStopped         bool // true if a pair was left out because one of its runs was stopped
 	hasSeveralProfiles bool
@@ -34,7 +34,7 @@ type differingPair struct {
 }
 
 // summarize compares all pairs. second has all results of folder b.
-func summarize(a, b string, pairs []pair, second []one) *summary {
+func summarize(a, b string, pairs []pair, second []storedResult) *summary {
 	s := &summary{a: a, b: b, pairs: pairs}
 	compared := map[*result.Result]bool{}
 	for _, p := range pairs {
@@ -161,7 +161,7 @@ func (s *summary) describe(p differingPair) string {
 	case len(s.pairs) > 1 || s.alone > 0 || s.hasStopped:
 		name = s.nameAmongSeveral(p.b)
 	}
-	says := func(r one, folder string) string {
+	says := func(r storedResult, folder string) string {
 		text := fmt.Sprintf("%s in %s", r.Verdict, folder)
 		if r.Verdict != check.Passed {
 			text += ": " + r.Summary
@@ -194,12 +194,12 @@ func (s *summary) ofUncomparedFailures() string {
 }
 
 // title returns the file of a result, with its variant.
-func (s *summary) title(r one) string {
+func (s *summary) title(r storedResult) string {
 	return strings.Join(append([]string{r.File}, s.variant(r)...), "  ")
 }
 
 // nameAmongSeveral returns a text such as "lag, profile 3.10, seed 7".
-func (s *summary) nameAmongSeveral(r one) string {
+func (s *summary) nameAmongSeveral(r storedResult) string {
 	parts := append([]string{r.Name()}, s.variant(r)...)
 	if r.Exploration == nil {
 		parts = append(parts, fmt.Sprint("seed ", r.Seed))
@@ -208,7 +208,7 @@ func (s *summary) nameAmongSeveral(r one) string {
 }
 
 // variant returns what tells a result from others of its file and seed: its --set values and its profile.
-func (s *summary) variant(r one) (parts []string) {
+func (s *summary) variant(r storedResult) (parts []string) {
 	if r.values != "" {
 		parts = append(parts, r.values)
 	}

@@ -15,7 +15,7 @@ func TestOnlyASharedBucketHasNoCount(t *testing.T) {
 		{Kind: "wlm.rejected", Bucket: 7, Limit: 1},
 		{Kind: "wlm.rejected", Bucket: 8, Limit: 1},
 	}
-	p := pair{a: one{Result: &result.Result{}}}
+	p := pair{a: storedResult{Result: &result.Result{}}}
 	require.Equal(t, "0s is throttled", p.words(&run[1], run))
 	require.Equal(t, "0s is throttled: 0 of 1 permits held", p.words(&run[2], run))
 }

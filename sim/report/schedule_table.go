@@ -23,25 +23,25 @@ func Steps(r *result.Result) string {
 	var b strings.Builder
 	p := &printer{Writer: &b}
 	p.stepRows(r, "")
-	p.allStepTables(storiesOf(r))
+	p.allStepTables(shownSchedules(r))
 	return b.String()
 }
 
-// story is a schedule that a report can show step by step.
-type story struct {
+// shownSchedule is a schedule that a report can show step by step.
+type shownSchedule struct {
 	title, schedule string
 	steps           []result.Step
 	violations      []result.Check // the checks that name one of the steps
 }
 
 // has reports whether the schedule has an event of the given kind.
-func (s story) has(kind string) bool {
+func (s shownSchedule) has(kind string) bool {
 	return slices.ContainsFunc(s.steps, func(step result.Step) bool { return step.Kind == kind })
 }
 
-// storiesOf returns each explored schedule that led to a forbidden outcome or a failed check. If only one
+// shownSchedules returns each explored schedule that led to a forbidden outcome or a failed check. If only one
 // schedule was executed, it returns that schedule even if it passed.
-func storiesOf(r *result.Result) (stories []story) {
+func shownSchedules(r *result.Result) (schedules []shownSchedule) {
 	if r.Exploration == nil {
 		return nil
 	}
@@ -50,7 +50,7 @@ func storiesOf(r *result.Result) (stories []story) {
 			return
 		}
 		elsewhere := func(c result.Check) bool { return c.Schedule != schedule || c.Step == 0 }
-		stories = append(stories, story{title, schedule, steps, slices.DeleteFunc(slices.Clone(r.Checks), elsewhere)})
+		schedules = append(schedules, shownSchedule{title, schedule, steps, slices.DeleteFunc(slices.Clone(r.Checks), elsewhere)})
 	}
 
 	for _, o := range r.Exploration.Outcomes {
@@ -68,33 +68,33 @@ func storiesOf(r *result.Result) (stories []story) {
 			add(c.Name, c.Schedule, c.Steps)
 		}
 	}
-	return stories
+	return schedules
 }
 
 // firstFailure returns the story of the first failed check that has one, or else the first story.
-func firstFailure(checks []result.Check, stories []story) story {
+func firstFailure(checks []result.Check, schedules []shownSchedule) shownSchedule {
 	for _, c := range checks {
-		i := slices.IndexFunc(stories, func(s story) bool { return s.schedule == c.Schedule })
+		i := slices.IndexFunc(schedules, func(s shownSchedule) bool { return s.schedule == c.Schedule })
 		if c.Verdict == check.Failed && i >= 0 {
-			return stories[i]
+			return schedules[i]
 		}
 	}
-	return stories[0]
+	return schedules[0]
 }
 
 // stepTables writes an exploration's failing schedules step by step: all of them, or in a condensed report
 // only that of the first failure.
 func (p *printer) stepTables(r *result.Result) {
-	stories := storiesOf(r)
+	schedules := shownSchedules(r)
 	if !p.condenses(r) {
-		p.allStepTables(stories)
+		p.allStepTables(schedules)
 		return
 	}
-	if len(stories) > 0 {
-		first := firstFailure(r.Checks, stories)
+	if len(schedules) > 0 {
+		first := firstFailure(r.Checks, schedules)
 		p.stepTable(first, p.condensedLines(first))
 	}
-	if others := len(stories) - 1; others > 0 {
+	if others := len(schedules) - 1; others > 0 {
 		fmt.Fprintf(p, "  ... %s; --verbose shows all\n", english.Count(others, "other failing schedule"))
 	} else if others == 0 {
 		fmt.Fprintln(p)
@@ -104,22 +104,22 @@ func (p *printer) stepTables(r *result.Result) {
 
 // showsSteps reports whether even a condensed report shows a schedule step by step.
 func (p *printer) showsSteps(r *result.Result, schedule string) bool {
-	stories := storiesOf(r)
-	return len(stories) > 0 && firstFailure(r.Checks, stories).schedule == schedule
+	schedules := shownSchedules(r)
+	return len(schedules) > 0 && firstFailure(r.Checks, schedules).schedule == schedule
 }
 
-func (p *printer) allStepTables(stories []story) {
-	for _, s := range stories {
+func (p *printer) allStepTables(schedules []shownSchedule) {
+	for _, s := range schedules {
 		fmt.Fprintln(p)
-		rows := p.sceneRows(s, sharesRow)
+		rows := p.tableRows(s, sharesRow)
 		p.stepTable(s, scheduletable.Lines(rows, threadsOf(s.steps), cmp.Or(p.Width, lineWidth)))
 	}
-	if len(stories) > 0 {
+	if len(schedules) > 0 {
 		fmt.Fprintln(p)
 	}
 }
 
-func (p *printer) stepTable(of story, lines []string) {
+func (p *printer) stepTable(of shownSchedule, lines []string) {
 	fmt.Fprintf(p, "  %s\n", p.wrapped(clean(of.title)+", step by step:", 2))
 	for _, line := range lines {
 		fmt.Fprintln(p, line)
@@ -138,8 +138,8 @@ func (p *printer) stepTable(of story, lines []string) {
 
 // condensedLines returns a step-by-step table with all events in few lines. If a column for each thread
 // would make more rows wrap, one column has the threads' names.
-func (p *printer) condensedLines(s story) []string {
-	rows, width := p.sceneRows(s, sharesCondensedRow), cmp.Or(p.Width, lineWidth)
+func (p *printer) condensedLines(s shownSchedule) []string {
+	rows, width := p.tableRows(s, sharesCondensedRow), cmp.Or(p.Width, lineWidth)
 	inColumns, named := scheduletable.Lines(rows, threadsOf(s.steps), width), scheduletable.Lines(rows, nil, width)
 	if len(named) < len(inColumns) {
 		return named
@@ -147,12 +147,12 @@ func (p *printer) condensedLines(s story) []string {
 	return inColumns
 }
 
-// sceneRows returns the rows of one schedule's step-by-step table. A bracket at the left marks the
+// tableRows returns the rows of one schedule's step-by-step table. A bracket at the left marks the
 // registration lag: the time between a node publishing a cluster state and notifying its listeners.
-func (p *printer) sceneRows(of story, together func(previous, s *result.Step) bool) []scheduletable.Row {
+func (p *printer) tableRows(of shownSchedule, together func(previous, s *result.Step) bool) []scheduletable.Row {
 	var rows []scheduletable.Row
 	lag := lag{many: nodesOf(of.steps) > 1, open: map[string]bool{}}
-	all := scenes(of.steps, together)
+	all := groupIntoRows(of.steps, together)
 	for i, s := range all {
 		row := scheduletable.Row{
 			First:  s[0].Number,
@@ -207,13 +207,13 @@ func threadsOf(steps []result.Step) []string {
 	return append(threads, last...)
 }
 
-// scene holds the events that share one row of a step-by-step table. They are either consecutive
+// rowEvents holds the events that share one row of a step-by-step table. They are either consecutive
 // events of one thread, or consecutive messages between nodes.
-type scene []result.Step
+type rowEvents []result.Step
 
-// scenes groups the consecutive events of a schedule into the rows of a step-by-step table.
-func scenes(steps []result.Step, together func(previous, s *result.Step) bool) []scene {
-	var all []scene
+// groupIntoRows groups the consecutive events of a schedule into the rows of a step-by-step table.
+func groupIntoRows(steps []result.Step, together func(previous, s *result.Step) bool) []rowEvents {
+	var all []rowEvents
 	for i := range steps {
 		if i == 0 || !together(&steps[i-1], &steps[i]) {
 			all = append(all, nil)
@@ -250,7 +250,7 @@ func sharesCondensedRow(previous, s *result.Step) bool {
 
 // texts returns the description of each event in the row. Consecutive equal descriptions are collapsed
 // into one with a count, as in "TEXT×3". Unless inWords is set, an event is described by the name of its step.
-func (s scene) texts(inWords bool) []string {
+func (s rowEvents) texts(inWords bool) []string {
 	if inWords {
 		s = s.inWords()
 	}
@@ -271,9 +271,9 @@ func (s scene) texts(inWords bool) []string {
 
 // inWords returns the row's events with their Words as Text. A named step without Words is a minor detail,
 // which is left out unless the row has nothing else.
-func (s scene) inWords() scene {
+func (s rowEvents) inWords() rowEvents {
 	ofNode := []string{history.NodeStarted, history.NodeCrashed, history.NodeStopped, history.ReplicaEvent, history.MessageLost, history.Panicked}
-	var major, minor scene
+	var major, minor rowEvents
 	for i, event := range s {
 		switch {
 		case event.Kind == string(probe.FannedOut) && i+1 < len(s) && s[i+1].Kind == string(probe.DataNodeAnswer): // The next event implies this one.
