@@ -192,9 +192,9 @@ func (t *polledTrace) mostConcurrentFirst(expression searchlog.Name, intervals [
 // number. Each gets the index of the observed search that is nearest in time. Missed searches are short,
 // so if possible only short searches are copied from: those that appeared in a single poll.
 func (t *polledTrace) guessIndices() (guessed int) {
-	models := slices.DeleteFunc(slices.Clone(t.seen), func(s sighting) bool { return s.kind == searchlog.ScrollPage })
-	if slices.ContainsFunc(models, func(s sighting) bool { return s.once }) {
-		models = slices.DeleteFunc(models, func(s sighting) bool { return !s.once })
+	models := slices.DeleteFunc(slices.Clone(t.seen), func(s seenSearch) bool { return s.kind == searchlog.ScrollPage })
+	if slices.ContainsFunc(models, func(s seenSearch) bool { return s.once }) {
+		models = slices.DeleteFunc(models, func(s seenSearch) bool { return !s.once })
 	}
 	for _, i := range t.intervals {
 		guessed += i.missed
@@ -204,7 +204,7 @@ func (t *polledTrace) guessIndices() (guessed int) {
 }
 
 // nearestIndex returns the index of the search that started nearest to a time, or 0 if there is none.
-func nearestIndex(seen []sighting, at time.Duration) searchlog.Name {
+func nearestIndex(seen []seenSearch, at time.Duration) searchlog.Name {
 	if len(seen) == 0 {
 		return 0
 	}
@@ -216,8 +216,8 @@ func nearestIndex(seen []sighting, at time.Duration) searchlog.Name {
 }
 
 // firstFrom returns the position of the first search that started at or after a time.
-func firstFrom(seen []sighting, at time.Duration) int {
-	i, _ := slices.BinarySearchFunc(seen, at, func(s sighting, at time.Duration) int {
+func firstFrom(seen []seenSearch, at time.Duration) int {
+	i, _ := slices.BinarySearchFunc(seen, at, func(s seenSearch, at time.Duration) int {
 		return cmp.Compare(s.start, at)
 	})
 	return i

@@ -15,7 +15,7 @@ import (
 // for ordinary searches, an index with counts left over was probably being scrolled. Failing that, a page
 // gets the index of the search that it seems to continue.
 func (t *polledTrace) placeSeenPages() {
-	var all, pages []*sighting
+	var all, pages []*seenSearch
 	for i := range t.seen {
 		all = append(all, &t.seen[i])
 		if t.seen[i].kind == searchlog.ScrollPage {
@@ -25,11 +25,11 @@ func (t *polledTrace) placeSeenPages() {
 	if pages == nil {
 		return
 	}
-	longestFirst := func(a, b *sighting) int { return cmp.Compare(b.gone-b.start, a.gone-a.start) }
+	longestFirst := func(a, b *seenSearch) int { return cmp.Compare(b.gone-b.start, a.gone-a.start) }
 	for _, page := range slices.SortedStableFunc(slices.Values(pages), longestFirst) {
 		page.index = t.claimUnseen(page)
 	}
-	slices.SortStableFunc(all, func(a, b *sighting) int { return cmp.Compare(a.gone, b.gone) })
+	slices.SortStableFunc(all, func(a, b *seenSearch) int { return cmp.Compare(a.gone, b.gone) })
 	for _, page := range pages {
 		if page.index == 0 {
 			page.index = predecessorIndex(page, all)
@@ -41,7 +41,7 @@ func (t *polledTrace) placeSeenPages() {
 // counters show unexplained searches around the time of the page. It picks the one with the slowest
 // searches, since polls are least likely to have missed those, and marks one search as explained. It
 // returns 0 if there is no such expression.
-func (t *polledTrace) claimUnseen(page *sighting) (slowest searchlog.Name) {
+func (t *polledTrace) claimUnseen(page *seenSearch) (slowest searchlog.Name) {
 	var from map[searchlog.Name]int
 	for _, w := range t.windowsAround(page.start, page.gone) {
 		for _, expression := range slices.SortedFunc(maps.Keys(w.unseen), t.briefestFirst) {
@@ -61,15 +61,15 @@ func (t *polledTrace) claimUnseen(page *sighting) (slowest searchlog.Name) {
 // predecessorIndex returns the index of the request that most likely preceded a page in the same scroll,
 // or 0 if there is none. The best match ended about when the page started, took about as long, and is
 // itself a scroll page. byEnd has all searches that polls saw, sorted by end time.
-func predecessorIndex(page *sighting, byEnd []*sighting) (index searchlog.Name) {
+func predecessorIndex(page *seenSearch, byEnd []*seenSearch) (index searchlog.Name) {
 	const (
 		near = 2 * pollInterval
 		// shortest is about the precision with which polls measure a duration.
 		shortest = pollInterval / 10
 	)
-	observed := func(s *sighting) float64 { return float64(s.lastSeen - s.start + shortest) }
+	observed := func(s *seenSearch) float64 { return float64(s.lastSeen - s.start + shortest) }
 
-	first, _ := slices.BinarySearchFunc(byEnd, page.start-near, func(s *sighting, at time.Duration) int {
+	first, _ := slices.BinarySearchFunc(byEnd, page.start-near, func(s *seenSearch, at time.Duration) int {
 		return cmp.Compare(s.gone, at)
 	})
 	least := math.Inf(1)

@@ -70,7 +70,7 @@ type polledTrace struct {
 	// initialIDs has the IDs of the nodes that were in the cluster before polling began.
 	initialIDs map[string]bool
 
-	seen []sighting
+	seen []seenSearch
 	// intervals has the periods between two polls of a node. To save memory, a period is kept only if
 	// polls missed searches in it, or if it is unusually long.
 	intervals []interval
@@ -106,8 +106,8 @@ func newPolledTrace(w *watcher) *polledTrace {
 	return t
 }
 
-// sighting is a search that at least one poll saw.
-type sighting struct {
+// seenSearch is a search that at least one poll saw.
+type seenSearch struct {
 	start time.Duration
 	// lastSeen is the latest time at which the search is known to have been running.
 	lastSeen time.Duration
@@ -141,7 +141,7 @@ type polledNode struct {
 	at    time.Duration
 	total int
 	// running has the searches that the poll listed on this node, by task ID.
-	running map[int64]sighting
+	running map[int64]seenSearch
 	// latest is the period between the previous poll and this one. It is not yet in the trace, because the
 	// next poll may lower its count of missed searches.
 	latest interval
@@ -197,7 +197,7 @@ func (t *polledTrace) addNode(p *poll, id string, passed, took time.Duration) {
 		t.nodes[id] = &polledNode{offset: passed - clock, at: passed, total: total, first: passed}
 	}
 	last := t.nodes[id]
-	now := &polledNode{offset: last.offset, first: last.first, total: total, running: map[int64]sighting{}}
+	now := &polledNode{offset: last.offset, first: last.first, total: total, running: map[int64]seenSearch{}}
 
 	// The node read its clock during this poll. If the timestamp says otherwise, the clock has been
 	// stepped, as by NTP, and its offset is measured again. With the old offset, a step back would make
@@ -223,7 +223,7 @@ func (t *polledTrace) addNode(p *poll, id string, passed, took time.Duration) {
 		} else if start > now.at+tolerance {
 			start = last.at
 		}
-		s := sighting{
+		s := seenSearch{
 			start: start, lastSeen: max(start, now.at-took), once: !seenBefore,
 			node: t.names.Of(id), index: t.names.Of(indicesOf(task.Description)),
 		}
@@ -294,10 +294,10 @@ func (t *polledTrace) finish(w *watcher) (*Requests, error) {
 		last := t.nodes[id]
 		t.addEnded(t.names.Of(id), last, &polledNode{at: last.at + pollInterval, total: last.total + len(last.running)})
 	}
-	slices.SortStableFunc(t.seen, func(a, b sighting) int { return cmp.Compare(a.start, b.start) })
+	slices.SortStableFunc(t.seen, func(a, b seenSearch) int { return cmp.Compare(a.start, b.start) })
 	gaps := t.leaveOutStalls(w)
 
-	isUserSearch := func(s sighting) bool { return !t.searchesSystemIndices(searchlog.Search{Index: s.index}) }
+	isUserSearch := func(s seenSearch) bool { return !t.searchesSystemIndices(searchlog.Search{Index: s.index}) }
 	if !slices.ContainsFunc(t.seen, isUserSearch) {
 		return nil, t.whyEmpty(w.Watched.Round(time.Second), time.Duration(gaps.Time))
 	}

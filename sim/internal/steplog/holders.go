@@ -19,7 +19,7 @@ type holders struct {
 	nameOf func(search string) string // nameOf returns what a row calls a search.
 	// waiting has the requests for a shared permit that have no response yet. Each collects the permits
 	// that its bucket has had since it was sent.
-	waiting map[sharedRequest][]sighting
+	waiting map[sharedRequest][]seenPermit
 }
 
 type sharedRequest struct {
@@ -27,18 +27,18 @@ type sharedRequest struct {
 	hash   uint64
 }
 
-// sighting is a permit at the moment when a request met it. A holder is thus not called ended if it only
+// seenPermit is a permit at the moment when a request met it. A holder is thus not called ended if it only
 // ends while the response travels.
-type sighting struct {
+type seenPermit struct {
 	permit       *nodestate.Permit
 	outlived     bool // The search had ended, but the owner still counted its permit.
 	grantedLater bool // The permit was granted after the request was sent.
 }
 
-func sightingsOf(permits []*nodestate.Permit) []sighting {
-	all := make([]sighting, len(permits))
+func sightingsOf(permits []*nodestate.Permit) []seenPermit {
+	all := make([]seenPermit, len(permits))
 	for i, one := range permits {
-		all[i] = sighting{permit: one, outlived: one.Outlived}
+		all[i] = seenPermit{permit: one, outlived: one.Outlived}
 	}
 	return all
 }
@@ -51,7 +51,7 @@ func (h *holders) observe(e *history.Event) {
 	held := h.nodes.Permits(nodestate.SharedBucket(e.Bucket))
 	for request, seen := range h.waiting {
 		if request.hash == e.Bucket {
-			h.waiting[request] = append(seen, sighting{permit: held[len(held)-1], grantedLater: true})
+			h.waiting[request] = append(seen, seenPermit{permit: held[len(held)-1], grantedLater: true})
 		}
 	}
 }
@@ -63,11 +63,11 @@ func (h *holders) requested(e *history.Event) {
 
 // answered ends a request for a shared permit, and returns the permits that may have filled its bucket.
 // If enough of them were held from the request to the response, it returns only those.
-func (h *holders) answered(e *history.Event) []sighting {
+func (h *holders) answered(e *history.Event) []seenPermit {
 	request := sharedRequest{e.Search, e.Bucket}
 	seen := h.waiting[request]
 	delete(h.waiting, request)
-	cameOrWent := func(one sighting) bool { return one.grantedLater || one.permit.Freed }
+	cameOrWent := func(one seenPermit) bool { return one.grantedLater || one.permit.Freed }
 	if certain := fullBucket(slices.DeleteFunc(slices.Clone(seen), cameOrWent), e.Limit); certain != nil {
 		return certain
 	}
@@ -76,7 +76,7 @@ func (h *holders) answered(e *history.Event) []sighting {
 
 // fullBucket returns the permits of an owner that has reached the limit, or nil. A former owner can still
 // count permits, so of several it chooses the one that has granted last.
-func fullBucket(all []sighting, limit int) []sighting {
+func fullBucket(all []seenPermit, limit int) []seenPermit {
 	var tried []string
 	for _, last := range slices.Backward(all) {
 		owner := last.permit.CountedBy.Node
@@ -84,7 +84,7 @@ func fullBucket(all []sighting, limit int) []sighting {
 			continue
 		}
 		tried = append(tried, owner)
-		own := slices.DeleteFunc(slices.Clone(all), func(one sighting) bool { return one.permit.CountedBy.Node != owner })
+		own := slices.DeleteFunc(slices.Clone(all), func(one seenPermit) bool { return one.permit.CountedBy.Node != owner })
 		if len(own) >= limit {
 			return own
 		}
@@ -93,7 +93,7 @@ func fullBucket(all []sighting, limit int) []sighting {
 }
 
 // describe returns a clause such as `search "a", search "b" held both permits`, or "" if no holder is known.
-func (h *holders) describe(held []sighting, limit int, noun string) string {
+func (h *holders) describe(held []seenPermit, limit int, noun string) string {
 	names := make([]string, 0, len(held))
 	for _, one := range held {
 		name := h.nameOf(one.permit.Search)
