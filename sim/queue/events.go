@@ -15,8 +15,8 @@ type eventFunc func()
 
 func (f eventFunc) fire() { f() }
 
-// timeline holds the simulated clock and the events that have not fired yet.
-type timeline struct {
+// eventQueue holds the simulated clock and the events that have not fired yet.
+type eventQueue struct {
 	now time.Duration
 	// scheduled counts the events that were ever added. It breaks ties, so that simultaneous events
 	// fire in the order in which they were scheduled.
@@ -25,14 +25,14 @@ type timeline struct {
 }
 
 // after schedules e to fire when d of simulated time has passed.
-func (t *timeline) after(d time.Duration, e event) {
-	t.scheduled++
-	t.events.Push(t.now+d, t.scheduled, e)
+func (q *eventQueue) after(d time.Duration, e event) {
+	q.scheduled++
+	q.events.Push(q.now+d, q.scheduled, e)
 }
 
 // fireNext advances the clock to the earliest event, which must exist, and fires it.
-func (t *timeline) fireNext() {
-	first := t.events.Pop()
-	t.now = first.At
+func (q *eventQueue) fireNext() {
+	first := q.events.Pop()
+	q.now = first.At
 	first.Value.fire()
 }

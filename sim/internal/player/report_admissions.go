@@ -31,15 +31,15 @@ type admissions struct {
 	nodes map[[2]string]bool
 	// The set joined contains a node and a workload group once that node has assigned any search to
 	// that group.
-	joined map[place]bool
+	joined map[nodeAndGroup]bool
 	// The map groups holds the latest definition of each workload group by name, or nil if the group
 	// was deleted.
 	groups map[string]*cluster.Group
 }
 
-// place is a map key made of a node and a workload group. An empty field is a wildcard: place{node:
+// nodeAndGroup is a map key made of a node and a workload group. An empty field is a wildcard: place{node:
 // "d1"} means any group on node d1.
-type place struct{ node, group string }
+type nodeAndGroup struct{ node, group string }
 
 type admission struct {
 	search, node string
@@ -51,7 +51,7 @@ func newAdmissions() *admissions {
 		open:   map[string][]admission{},
 		met:    map[string][]result.Met{},
 		nodes:  map[[2]string]bool{},
-		joined: map[place]bool{},
+		joined: map[nodeAndGroup]bool{},
 		groups: map[string]*cluster.Group{},
 	}
 }
@@ -70,10 +70,10 @@ func (p *Player) SawStep(e probe.Event) {
 
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if here := (place{e.Node, e.Group}); !a.joined[here] {
+	if here := (nodeAndGroup{e.Node, e.Group}); !a.joined[here] {
 		a.joined[here] = true
-		a.joined[place{node: e.Node}] = true
-		a.joined[place{group: e.Group}] = true
+		a.joined[nodeAndGroup{node: e.Node}] = true
+		a.joined[nodeAndGroup{group: e.Group}] = true
 	}
 
 	// The event's search ID may have suffixes, which are removed to get the ID of the client's
@@ -170,7 +170,7 @@ func (p *Player) reportGroups(r *result.Result) {
 		if g == nil || p.config.Record == nil { // The group was deleted, or the nodes have reported no events.
 			continue
 		}
-		if node, shared := g.Throttling.Limits(); node+shared > 0 && !a.joined[place{group: g.ID}] {
+		if node, shared := g.Throttling.Limits(); node+shared > 0 && !a.joined[nodeAndGroup{group: g.ID}] {
 			limit := limitsummary.Of(names[g.ID], g.Throttling)
 			r.IdleGroups = append(r.IdleGroups, result.Met{GroupLimit: limit, Description: limit.String()})
 		}
@@ -205,7 +205,7 @@ func (p *Player) keepAdmissions() {
 	defer p.Ledger.mu.Unlock()
 	p.sawAdmissions = true
 	for at := range a.joined {
-		p.joined[place{at.node, p.IDs.NameOf(at.group)}] = true
+		p.joined[nodeAndGroup{at.node, p.IDs.NameOf(at.group)}] = true
 	}
 	if !p.script.ofFile {
 		return

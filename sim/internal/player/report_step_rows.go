@@ -79,18 +79,18 @@ func (p *Player) rowText(a *scenario.Action) string {
 		words = slices.Concat([]string{a.Name()}, assignments(a.PutSettings.Settings))
 	case a.Delay != nil:
 		words = append(words, "on "+a.Delay.Node)
-		addIf(a.Delay.By != nil, "by %v", written{a.Delay.By})
+		addIf(a.Delay.By != nil, "by %v", asInFile{a.Delay.By})
 		addIf(a.Delay.Only != "", "only %s", safetext.Name(a.Delay.Only))
 	case a.Fail != nil:
 		words = append(words, "on "+a.Fail.Node)
 	case a.Link != nil:
 		addIf(a.Link.Loss > 0, "loss=%.10g%%", 100*a.Link.Loss)
-		addIf(a.Link.Latency != nil, "latency=%v", written{a.Link.Latency})
+		addIf(a.Link.Latency != nil, "latency=%v", asInFile{a.Link.Latency})
 		addIf(a.Link.OneWay, "one_way")
 	case a.Crash != nil:
 		addIf(a.Crash.Disk == "lost", "disk=lost")
 	case a.Clock != nil:
-		words = append(words, fmt.Sprintf("by %v", written{a.Clock.By}))
+		words = append(words, fmt.Sprintf("by %v", asInFile{a.Clock.By}))
 	case a.Name() == "expect" && len(a.Expect) > 0:
 		words = append(words, strings.Fields(string(a.Expect[0]))...)
 		addIf(len(a.Expect) > 1, "(and %s)", english.Count(len(a.Expect)-1, "more check"))
@@ -149,11 +149,11 @@ func assignments(settings map[string]scenario.Setting) (all []string) {
 	return all
 }
 
-// written prints a value as a scenario writes it.
-type written struct{ encoding.TextMarshaler }
+// asInFile prints a value as a scenario writes it.
+type asInFile struct{ encoding.TextMarshaler }
 
-func (w written) String() string {
-	text, _ := w.MarshalText() // Times and their ranges always encode.
+func (a asInFile) String() string {
+	text, _ := a.MarshalText() // Times and their ranges always encode.
 	return string(text)
 }
 

@@ -17,7 +17,7 @@ import (
 func stepsBefore(all []change, seconds float64) string {
 	all = slices.DeleteFunc(slices.Clone(all), func(c change) bool { return c.verdict })
 	for i := range all {
-		if all[i].endedWithNode {
+		if all[i].endedAsSideEffect {
 			all[i].to = forever
 		}
 	}

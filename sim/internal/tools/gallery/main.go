@@ -46,7 +46,7 @@ func write(wlmsim, folder string) error {
 	}
 
 	var cards []card
-	var done []happened
+	var done []resultWithEvents
 	for _, l := range lessons {
 		h, page, err := do(wlmsim, l)
 		if err != nil {
@@ -82,14 +82,14 @@ func (l lesson) head(page []byte) []byte {
 	return bytes.Replace(page, []byte("<main"), script, 1)
 }
 
-// happened is a result, and of a run its events.
-type happened struct {
+// resultWithEvents is a result, and of a run its events.
+type resultWithEvents struct {
 	result *result.Result
 	events []history.Event
 }
 
 // do runs a lesson and returns what happened and its page.
-func do(wlmsim string, l lesson) (h happened, page []byte, err error) {
+func do(wlmsim string, l lesson) (h resultWithEvents, page []byte, err error) {
 	out, err := os.MkdirTemp("", "gallery")
 	if err != nil {
 		return h, nil, err

@@ -21,10 +21,10 @@ type search struct {
 	status   int
 }
 
-func (h happened) searches() []search {
+func (r resultWithEvents) searches() []search {
 	var all []search
 	open := map[string]int{}
-	for _, e := range h.events {
+	for _, e := range r.events {
 		switch e.Kind {
 		case history.RequestSent:
 			open[e.Search] = len(all)
@@ -39,9 +39,9 @@ func (h happened) searches() []search {
 }
 
 // faults returns when each fault was in effect.
-func (h happened) faults() []search {
+func (r resultWithEvents) faults() []search {
 	var all []search
-	for _, e := range h.events {
+	for _, e := range r.events {
 		switch e.Kind {
 		case history.FaultBegin:
 			all = append(all, search{name: e.Detail, from: e.At, to: e.At})
@@ -72,15 +72,15 @@ func extent(all []search) (from, to time.Duration) {
 const width = 480 // of a picture in the index
 
 // picture returns a small picture: curves of a load, bars of single searches, or the steps of a race.
-func (h happened) picture() string {
+func (r resultWithEvents) picture() string {
 	var d drawing
 	switch {
-	case h.result.Exploration != nil:
-		d.race(h)
-	case len(h.result.Loads) > 0:
-		d.loads(h)
+	case r.result.Exploration != nil:
+		d.race(r)
+	case len(r.result.Loads) > 0:
+		d.loads(r)
 	default:
-		d.bars(h.searches(), h.faults())
+		d.bars(r.searches(), r.faults())
 	}
 	return fmt.Sprintf(`<svg viewBox="0 0 %d %d" aria-hidden="true">%s</svg>`, width, d.height, &d)
 }
@@ -102,7 +102,7 @@ func (d *drawing) text(x, y float64, size int, anchor, colour, text string) {
 
 // loads draws a strip for each load: a dot for a search that was served, higher if it took
 // longer, and below the line how many were refused or failed.
-func (d *drawing) loads(h happened) {
+func (d *drawing) loads(h resultWithEvents) {
 	const left, strip = 70, 74
 	all, faults := h.searches(), h.faults()
 	from, to := extent(append(faults, all...))
@@ -188,7 +188,7 @@ func (d *drawing) bar(from, to, y float64, status int) {
 }
 
 // race draws the order of steps that leads to the first outcome, with a line for each thread.
-func (d *drawing) race(h happened) {
+func (d *drawing) race(h resultWithEvents) {
 	const left, right, row = 70, 40, 24
 	steps := h.result.Exploration.Outcomes[0].Steps
 	last := steps[len(steps)-1].Number
@@ -244,10 +244,10 @@ var (
 )
 
 // neighbours draws alice's searches without and with a limit for each user, side by side.
-func neighbours(without, with happened, colours *strings.Replacer) string {
+func neighbours(without, with resultWithEvents, colours *strings.Replacer) string {
 	const w, h, top, left, panel, gap = 880.0, 290.0, 74.0, 42.0, 390.0, 46.0
 	d := &drawing{}
-	for i, run := range []happened{without, with} {
+	for i, run := range []resultWithEvents{without, with} {
 		x := left + float64(i)*(panel+gap)
 		title := "Without a limit"
 		if i == 1 {
