@@ -18,7 +18,7 @@ import (
 // make run covers those that are unchanged.
 func TestLatestExamplesStillPass(t *testing.T) {
 	testenv.Slow(t)
-	latest := filepath.Join("testdata", readLines(t, "latest.txt")[0])
+	latest := storedData(t, latestRelease(t))
 	released := filepath.Join(restoreScenarios(t, latest), "scenarios")
 
 	for _, name := range changedExamples(t, released, filepath.Join(current.Checkout, "scenarios")) {
