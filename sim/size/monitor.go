@@ -47,7 +47,8 @@ func (e *explanation) describeWouldThrottle(g goal, groups []string) string {
 		growth, g.boundText, where, joinWords(alsoCounted, "and"))
 }
 
-// limitedGroupsOf returns the names of the groups that get a recommended limit and have searches of a goal.
+// limitedGroupsOf returns the names of the groups that get a recommended limit, and that receive any of the
+// searches which the goal g is about.
 func (e *explanation) limitedGroupsOf(g goal) (names []string) {
 	for _, group := range e.q.limitedGroups(e.offered.file) {
 		if e.q.count.trafficOf(&g.subject, group.Name).all > 0 {
@@ -57,7 +58,8 @@ func (e *explanation) limitedGroupsOf(g goal) (names []string) {
 	return names
 }
 
-// retryingLoads returns the names of the loads that retry a 429 of a goal's searches in a limited group.
+// retryingLoads returns the names of the loads whose clients retry after a 429. It includes a load only if it sends
+// searches that the goal g is about to a group that gets a recommended limit.
 func (e *explanation) retryingLoads(g goal) (names []string) {
 	groups := e.limitedGroupsOf(g)
 	for _, l := range e.offered.file.Filled().Load {
@@ -72,7 +74,8 @@ func (e *explanation) retryingLoads(g goal) (names []string) {
 	return names
 }
 
-// describeRetries says what a goal on throttled searches counts, if its clients retry.
+// describeRetries returns a sentence for each goal on throttled searches whose clients retry. The sentence explains
+// that only a search's last attempt counts.
 func (e *explanation) describeRetries() (all sentences) {
 	for _, g := range e.q.goals {
 		if loads := e.retryingLoads(g); loads != nil && g.boundsThrottling() {

@@ -45,8 +45,9 @@ func (e *explanation) nextStep(hasRequests bool) string {
 	return "Next, check it with the full simulation: " + e.runCommand()
 }
 
-// restsOnUncertainImport reports whether an import lacks something that polls would show. The assumption of a
-// single user does not count, since polls show no users either.
+// restsOnUncertainImport reports whether the recommended limit is uncertain because the import lacks something that
+// wlmsim import --poll would show. Having to assume a single busy user does not count, since polls show no users
+// either.
 func (e *explanation) restsOnUncertainImport() bool {
 	assumptions := len(e.offer.assumptions)
 	if e.offer.singleUserLoads != nil {
@@ -55,8 +56,9 @@ func (e *explanation) restsOnUncertainImport() bool {
 	return e.q.file.Imported != nil && (e.offer.risks != nil || e.fromCounters() || assumptions > 0)
 }
 
-// pollsCanSize reports whether the same goals could be sized from polls. Polls show only the indices of the
-// searches, and overstate their durations.
+// pollsCanSize reports whether a limit for the same goals could be found with wlmsim import --poll. Polls show only
+// the indices of the searches, and overstate their durations. So they are of no use for a goal on latency or on
+// certain users, or for a group that gets its searches by user, role or header.
 func (q *Question) pollsCanSize() bool {
 	needsLog := func(g goal) bool { return !g.boundsThrottling() || g.aboutUsers() || g.period.isSet() }
 	needsMoreThanIndices := func(g scenario.Group) bool {
@@ -91,8 +93,9 @@ func (q *Question) throttledShare() (share float64) {
 	if !q.hasDistortion(scenario.LogRetries) || (polled && byGroup != nil) {
 		return share
 	}
-	// The file has only the number of all 429s, so they may all belong to the sized groups. A log has those
-	// searches in its trace, whereas polls lack them.
+	// The file gives only the total number of 429s, and not their groups. So assume that they all belong to the
+	// groups being sized. A log's trace already includes those searches, but polls cannot see them, so for polls
+	// they are added to the total.
 	throttled := q.distortion(scenario.LogRetries).Count
 	if polled {
 		sized += throttled
@@ -103,8 +106,9 @@ func (q *Question) throttledShare() (share float64) {
 	return max(share, float64(throttled)/float64(sized))
 }
 
-// throttlesTooManyForPolls reports whether polls would miss enough throttled searches to make the limit too low.
-// They can do without up to 1% of the searches, or half of what the strictest goal allows.
+// throttlesTooManyForPolls reports whether the real cluster throttles so many searches that a limit from polls
+// would be too low. Polls cannot see throttled searches. That is tolerated for up to 1% of the searches, but for no
+// more than half of the percentage that the strictest goal allows.
 func (q *Question) throttlesTooManyForPolls() bool {
 	share := q.throttledShare()
 	return share > 0.01 || q.goals.any(func(g goal) bool { return g.boundsThrottling() && share > g.bound/2 })

@@ -67,7 +67,8 @@ func cutPeriod(name string, end time.Duration) (rest string, p period, err error
 	return parts[1], p, nil
 }
 
-// within returns the subject with only the searches of a period.
+// within returns a copy of the subject that selects only the searches which are sent in the period p. It adds the
+// period to the subject's name and description.
 func (s subject) within(p period) subject {
 	s.period = p
 	written := ""

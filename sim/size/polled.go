@@ -12,31 +12,39 @@ import (
 
 // These thresholds were chosen on generated workloads; DESIGN.md has the results.
 const (
-	// minSeenFraction and maxSpread decide when searches are too fast for polls. Suppose that the polls saw
-	// 200 of 1000 searches, which need a limit of 4, and that adding the missed ones raises it to 7. That
-	// mostly reflects the time between polls. So no limit is offered if under a third of the searches
-	// were seen, and the rest raise the limit more than 1.5 times.
+	// minSeenFraction and maxSpread decide when searches are too fast for polls. No limit is recommended if the
+	// polls saw under a third of the searches, and the missed searches raise the limit more than 1.5 times.
+	//
+	// For example, the polls saw 200 of 1000 searches, which need a limit of 4, and adding the missed searches
+	// raises the limit to 7. Each missed search is assumed to last from one poll to the next. So the 7 says more
+	// about the time between polls than about the searches.
 	minSeenFraction = 1.0 / 3
 	maxSpread       = 1.5
-	// spareFrom is the smallest limit that gets a spare permit if the polls may lack searches: 5 becomes 6.
-	// When such a limit was too low, it was mostly by exactly one. A limit of 4 stays, because polls
-	// overstate durations, which leaves it enough room. A limit that the missed searches have raised by
-	// two or more, as from 5 to 7, also stays, unless their group is a guess.
+	// spareFrom is the smallest limit that is raised by one spare permit if the polls may lack searches: 5 becomes
+	// 6. Only one permit is added, because a limit that was too low in tests was mostly too low by exactly one.
+	//
+	// A limit of 4 or less stays, because polls overstate durations, which leaves it enough room. A limit also
+	// stays if the missed searches have already raised it by two or more, as from 5 to 7, unless many of those
+	// searches may be in the wrong group.
 	spareFrom = 5
 )
 
-// These are the assumptions under which [offer.allowForPolls] raises a limit.
+// These phrases tell the user why [offer.allowForPolls] has raised a limit. They follow "This result assumes".
 const (
 	onlySeen    = "no searches but those that the polls saw"
 	sparePermit = "one more concurrent search than the polls show"
 )
 
-// allowForPolls adjusts an offer that rests on wlmsim import --poll. It withdraws the offer if the polls
-// leave the limit wide open. Otherwise it raises it to what the seen searches alone need. A value that
-// the user listed cannot be raised, and is withdrawn instead.
+// allowForPolls adjusts the recommended limit if the searches come from wlmsim import --poll. Some of those
+// searches were seen by a poll. The others were missed, and are known only from the cluster's counters.
 //
-// The index of a missed search is inferred. If a fast tenant's searches end up in a slow group, they
-// swell its total until its bursts fit under the goal. The seen searches are free of that error.
+// If too few searches were seen to narrow the limit down, no limit is recommended. Otherwise the limit is raised to
+// at least what the seen searches alone need, and may get a spare permit ([spareFrom]). A limit that the user
+// listed with --set cannot be raised. If it is too low for the seen searches, no limit is recommended.
+//
+// The seen searches are checked alone because the index of a missed search is only inferred. If many fast searches
+// are put into the wrong group, they enlarge that group's total. Its bursts then make up a smaller percentage, and
+// too low a limit meets the goal.
 func (o *offer) allowForPolls(f *finding) {
 	q := f.q
 	if !q.hasDistortion(scenario.LogPolled) || !q.axes.anyLimit() || f.chosen().Free {
@@ -51,7 +59,7 @@ func (o *offer) allowForPolls(f *finding) {
 	}
 
 	confirmed := q.polledSearchesOf(q.sizesGroup).confirmed()
-	if !confirmed { // One of the group's bursts may have gone to another.
+	if !confirmed { // A burst of this group's searches may have been assigned to another group.
 		o.risks = append(o.risks, "some searches that the polls missed may be in the wrong group")
 	}
 	if !q.bisect {
@@ -88,8 +96,9 @@ func (o *offer) assume(phrase string) {
 	}
 }
 
-// whyListedValueIsTooLow says which limit the seen searches alone need, or returns "" if the offered
-// choice among the user's values is enough for them.
+// whyListedValueIsTooLow checks a limit that was chosen from the values in --set. It returns "" if that limit meets
+// the goals for just the searches that the polls saw. Otherwise it returns a message that says which limit those
+// searches need.
 func (o *offer) whyListedValueIsTooLow(f *finding) string {
 	q := f.q
 	offered := max(0, slices.IndexFunc(f.candidates, func(c candidate) bool {
@@ -119,8 +128,9 @@ func withoutMissed(f *scenario.File) *scenario.File {
 	return f
 }
 
-// describeDistortion is like [scenario.Distortion.Describe], but knows that polls lack the searches that got a 429,
-// whereas a log has them and their retries.
+// describeDistortion is like [scenario.Distortion.Describe], but gives another reason for 429s if the searches come
+// from polls. The usual reason is written for a log, which has the throttled searches and their retries. Polls
+// cannot see throttled searches at all.
 func (q *Question) describeDistortion(d scenario.Distortion) (reason, remedy string) {
 	reason, remedy = d.Describe()
 	if d.Kind != scenario.LogRetries || !q.hasDistortion(scenario.LogPolled) {
@@ -137,9 +147,11 @@ func (q *Question) describeDistortion(d scenario.Distortion) (reason, remedy str
 	return reason, remedy
 }
 
-// whyTooFewSeen says that a goal's searches are too fast for polls, or returns "" if the polls narrow down
-// the limit for every goal. seen counts only the searches that a poll saw. The limit for those alone is
-// not printed: polls lengthen them too, so it is no lower bound.
+// whyTooFewSeen returns a message if the searches of a goal are too fast for polls; see [minSeenFraction]. It
+// returns "" if the polls narrow down the limit for every goal. seen has only the searches that a poll saw.
+//
+// The message does not give the limit that the seen searches alone need. Polls overstate the durations of those
+// searches too, so that limit would not be a lower bound.
 func (q *Question) whyTooFewSeen(seen *inFlightCount, l limits) string {
 	for _, g := range q.goals {
 		some, _ := seen.tally(&g.subject, nil)
@@ -156,7 +168,8 @@ func (q *Question) whyTooFewSeen(seen *inFlightCount, l limits) string {
 	return ""
 }
 
-// polledSearches counts the searches of some groups in a trace from polls. Both numbers include scroll pages.
+// polledSearches counts the searches of some groups in a trace from polls. seen is how many a poll saw, and all
+// also includes those that the polls missed. Both numbers include scroll pages.
 type polledSearches struct {
 	seen, all int
 	polls     scenario.Distortion
@@ -173,17 +186,22 @@ func (q *Question) polledSearchesOf(selected func(group string) bool) polledSear
 	return s
 }
 
-// confirmed reports whether the number of searches is known within 10%. Any search whose index is a
-// guess may be wrongly in these groups, or wrongly in another. So a count of 1000 is confirmed if at most
-// 100 searches of the whole trace are guesses.
+// confirmed reports whether the groups' number of searches is known to within 10%. A search whose index had to be
+// guessed may have been wrongly added to these groups, or wrongly left out of them. So all guesses of the whole
+// trace count: a number of 1000 is confirmed if the trace has at most 100 guessed searches.
 func (s polledSearches) confirmed() bool { return 10*s.polls.Guessed <= s.all }
 
-// describePolledShare returns a group's percentage of the searches that the nodes counted. Three kinds of
-// search leave that open: the guessed ones, those of stalls, and scroll pages, which the nodes do not
-// count. If together they exceed a tenth of the group's, it returns a lower bound, with which the check
-// in monitor mode overstates the throttled percentage instead of hiding it. Suppose that a group has
-// 500 of 1000 searches, and the polls saw 300 of them. With 50 guesses, its share is "50%". With 100, it
-// is "at least 40%". The share of a group that throttles is a lower bound too, since it grows in monitor mode.
+// describePolledShare returns a group's searches as a percentage of all searches that the nodes counted during the
+// polls. The user needs it to interpret total_would_throttle; see [explanation.howToCountSearches].
+//
+// Three kinds of search make the percentage uncertain: those whose group was guessed, those that ran while polling
+// stalled, and scroll pages, which the nodes do not count. If together they exceed a tenth of the group's searches,
+// the result is a lower bound. With too low a share, the user overestimates the throttled percentage, which is the
+// safer error. The result is also a lower bound if the cluster throttles many of the searches, because the group's
+// share will grow in monitor mode.
+//
+// For example, a group has 500 of 1000 searches, and the polls saw 300 of those 500. With 50 guesses, its share is
+// "50%". With 100 guesses, it is "at least 40%".
 func (q *Question) describePolledShare(group string) (text string, known bool) {
 	s := q.polledSearchesOf(func(name string) bool { return name == group })
 	stalled := q.distortion(scenario.LogPollGaps).Count
@@ -198,13 +216,15 @@ func (q *Question) describePolledShare(group string) (text string, known bool) {
 	return "at least " + percentRoundedDown(min(1, float64(certain)/float64(s.polls.Total+stalled))), true
 }
 
-// percentRoundedDown is [result.Percent] for a lower bound. The fraction must be positive.
+// percentRoundedDown is like [result.Percent], but rounds down, so that a lower bound stays true. The fraction must
+// be positive.
 func percentRoundedDown(fraction float64) string {
 	step := 0.01
 	if fraction < 0.1 {
 		step = min(0.001, math.Pow(10, math.Floor(math.Log10(fraction))))
 	}
-	const epsilon = 1e-9 // It keeps 0.29/0.01 from becoming 28.
+	// epsilon makes up for floating-point error. Without it, 0.29/0.01 would be rounded down to 28.
+	const epsilon = 1e-9
 	return result.Percent(step * math.Floor(fraction/step+epsilon))
 }
 
@@ -232,9 +252,9 @@ func (e *explanation) describePollDoubt() string {
 // describePollCoverage returns text to append to a sentence. It says how many of the sized
 // groups' searches the polls saw, and is "" if nothing is known.
 //
-// sawFew is true under 50%. In tests on generated workloads, the limit was then often
-// more than 1.5 times the true one. The text warns of that, unless the limit may also be too low, in
-// which case [explanation.describePollDoubt] states both doubts together.
+// sawFew is true if the polls saw under 50% of those searches. In tests on generated workloads, the recommended
+// limit was then often more than 1.5 times the true one. The text warns of that, unless the limit may also be too
+// low. In that case, [explanation.describePollDoubt] states both doubts together.
 func (e *explanation) describePollCoverage() (clause string, sawFew bool) {
 	s := e.q.polledSearchesOf(e.q.sizesGroup)
 	fraction := float64(s.seen) / float64(max(1, s.all))
@@ -259,7 +279,9 @@ func (e *explanation) describePollCoverage() (clause string, sawFew bool) {
 			polls, s.seen), fraction < 0.5
 	}
 	switch {
-	case fraction >= 0.5 && e.q.throttlesTooManyForPolls(): // A high percentage would only reassure the reader.
+	case fraction >= 0.5 && e.q.throttlesTooManyForPolls():
+		// Say nothing. The percentage leaves out the throttled searches, so a high value would falsely reassure the
+		// reader.
 		return "", false
 	case fraction >= 0.5:
 		return fmt.Sprintf(". In all, %s saw %s", polls, amount), false

@@ -8,11 +8,13 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// sparedLoads returns the names of a recording's spared loads, by the name of the load that each was split off from.
+// sparedLoads applies to a recording, which is a scenario that wlmsim up --record wrote. The recorder moves the
+// users who never got a 429 from a load such as "recorded" into a second load such as "spared". A run can then
+// expect that the second load is never throttled. sparedLoads maps the name of each original load to the name of
+// its spared load.
 //
-// The recorder splits off the users who got no 429, so that a run can expect that of them. But a lower limit may
-// throttle them most, so a goal on the original load includes them. Only names and traces identify the loads,
-// since users edit a recording's expectations and clients.
+// A goal on the original load must include the spared load, because a lower limit may throttle those users most.
+// The loads are recognized only by their names and by having a trace, since users edit a recording's other keys.
 func sparedLoads(f *scenario.File) map[string]string {
 	if !hasTrace(f, recordformat.Load) {
 		return nil
@@ -26,15 +28,17 @@ func sparedLoads(f *scenario.File) map[string]string {
 	return spared
 }
 
-// withinRecording returns the goals that a goal stands for, beginning with itself, and notes what they include.
+// withinRecording returns the goal g, followed by any copies of it for other loads of a recording. It adds a note
+// for the user on each further load that the goal covers.
 //
-// If a recording has spared loads, its load "recorded" is one with 429s, and not always the largest. A goal on it
-// therefore also applies to each load that could have had this name otherwise.
+// A recording has one load for each kind of client: "recorded", "recorded2" and so on. If it has spared loads
+// ([sparedLoads]), the name "recorded" goes to a load that got 429s, which need not be the largest. So a goal on
+// "recorded" is also applied to each load that has at least as many searches.
 func (q *Question) withinRecording(g goal, names *knownNames) goals {
 	all := goals{g}
 	if g.load == recordformat.Load {
 		for _, name := range loadsAsLargeAsRecorded(q.file) {
-			// The text is valid for any load, since it is for "recorded".
+			// The error can be ignored: the goal was valid for the load "recorded", so it is valid for any load.
 			same, _ := parseGoal(strings.Replace(g.text, recordformat.Load, name, 1), names)
 			all = append(all, same)
 			q.recordingNotes.add("A goal on load %q also applies to load %q, which has at least as many searches.", g.load, name)
@@ -48,8 +52,10 @@ func (q *Question) withinRecording(g goal, names *knownNames) goals {
 	return all
 }
 
-// loadsAsLargeAsRecorded returns the other loads that have at least as many searches as "recorded", if f has spared
-// loads. A spared load counts toward the load that it was split off from, or by itself if that does not exist.
+// loadsAsLargeAsRecorded returns the names of a recording's other loads that have at least as many searches as the
+// load "recorded". It returns nil if f has no spared loads ([sparedLoads]). The searches of a spared load are added
+// to those of the load that it was split off from. If that load does not exist, the spared load counts as a load of
+// its own.
 func loadsAsLargeAsRecorded(f *scenario.File) (names []string) {
 	spared := sparedLoads(f)
 	if len(spared) == 0 {
@@ -70,8 +76,10 @@ func hasTrace(f *scenario.File, load string) bool {
 	return slices.ContainsFunc(f.Load, func(l scenario.Load) bool { return l.Name == load && l.Trace != "" })
 }
 
-// recordingWarnings warns of a recording whose clients got 429s. A client that waits for each response then sends
-// more, and one that backs off sends less. Five clients under a limit of 3 have seemed to need a limit of 134.
+// recordingWarnings returns a warning if the clients got 429s while wlmsim up --record recorded them, because 429s
+// change the traffic. A client that waits for each response sends more searches, since a 429 comes back at once. A
+// client that backs off sends fewer. For example, a recording of five clients under a limit of 3 seemed to need a
+// limit of 134.
 func (e *explanation) recordingWarnings() (all sentences) {
 	if e.q.recordedWith429s {
 		all.add("Warning: 429s may have shaped the recorded traffic, so this answer can be far too high or too low; " +

@@ -8,8 +8,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// laterItem is a group or rule that size lacks, because only a step creates it. A recording has such steps if one
-// search preceded the group.
+// laterItem is a group or rule that only one of the scenario's steps creates. wlmsim size ignores steps, so the
+// item does not exist in its simulations. For example, wlmsim up --record writes such a step if a search arrived
+// before the group was created.
 type laterItem struct {
 	section string // "groups" or "rules"
 	name    string
@@ -35,7 +36,8 @@ func laterItems(f *scenario.File) (all []laterItem) {
 	return all
 }
 
-// missingWithoutSteps returns the advice for the first of [laterItems], or "" if there is none.
+// missingWithoutSteps returns the advice on the first group or rule that only a step creates ([laterItem]). It
+// returns "" if there is none.
 func missingWithoutSteps(f *scenario.File) string {
 	if items := laterItems(f); len(items) > 0 {
 		return items[0].advice
@@ -43,7 +45,8 @@ func missingWithoutSteps(f *scenario.File) string {
 	return ""
 }
 
-// withMissingSteps adds [missingWithoutSteps] to an error about a group that searches do not reach.
+// withMissingSteps takes an error about a group that no search reaches. If the cause may be that only a step
+// creates a group or rule, it appends advice on that.
 func withMissingSteps(err error, f *scenario.File) error {
 	missing := missingWithoutSteps(f)
 	if missing == "" {
@@ -52,7 +55,8 @@ func withMissingSteps(err error, f *scenario.File) error {
 	return fmt.Errorf("%w\n%s", err, missing)
 }
 
-// explainUnknownGroup adds advice to the error of a goal that would be valid if a step's group existed.
+// explainUnknownGroup takes the error of an invalid goal. If the goal is about a group that only a step creates,
+// and is otherwise valid, it appends advice on that.
 func explainUnknownGroup(err error, goalText string, names knownNames, f *scenario.File) error {
 	for _, item := range laterItems(f) {
 		if item.section != "groups" {
@@ -66,15 +70,17 @@ func explainUnknownGroup(err error, goalText string, names knownNames, f *scenar
 	return err
 }
 
-// replaceAdviceOnSteps rewrites the errors of assignments to a step's group or rule. Package scenario advises to
-// set the step instead, which has no effect on size.
+// replaceAdviceOnSteps replaces the error message of each --set option that changes a group or rule which only a
+// step creates. The original message, from package scenario, advises the user to change the step instead. That
+// would not help here, because wlmsim size ignores steps.
 func replaceAdviceOnSteps(faults scenario.Faults, f *scenario.File) {
 	items := laterItems(f)
 	for i := range faults {
 		path, _, _ := strings.Cut(faults[i].Text, "=")
 		assignsTo := func(section, name string) bool { return strings.HasPrefix(path+".", section+"."+name+".") }
 
-		// Names can have dots, so groups.a.b.by may be meant for a declared group "a.b" and not a step's "a".
+		// Names can contain dots. So groups.a.b.by may refer to a group "a.b" that the file declares, instead of a
+		// group "a" that a step creates. The original message is then kept.
 		isDeclared := slices.ContainsFunc(f.Groups, func(g scenario.Group) bool { return assignsTo("groups", g.Name) }) ||
 			slices.ContainsFunc(f.Rules, func(r scenario.Rule) bool { return assignsTo("rules", r.Name) })
 		later := slices.IndexFunc(items, func(item laterItem) bool { return assignsTo(item.section, item.name) })
@@ -84,8 +90,9 @@ func replaceAdviceOnSteps(faults scenario.Faults, f *scenario.File) {
 	}
 }
 
-// describeIgnoredSteps says why the results can differ from a run of the file. Without that, the row "as in the
-// file" could show no 429 for a file that throttles half of its searches.
+// describeIgnoredSteps returns a sentence that warns that the scenario's steps were not simulated, if they may
+// matter. Without that warning, the table's row "as in the file" could show no 429 for a file in which wlmsim run
+// throttles half of the searches.
 func (e *explanation) describeIgnoredSteps() []string {
 	f := e.q.file
 	if missing := missingWithoutSteps(f); missing != "" {
