@@ -9,7 +9,8 @@ import (
 // counts holds the cumulative search statistics of one index, one node, or one workload group on a node.
 type counts struct{ total, millis, fetches, throttled int64 }
 
-// reading is a snapshot of the counters from one statistics API, such as _stats/search.
+// reading is a snapshot of the counters from one statistics API, such as _stats/search. Depending on the API, the
+// keys of counts are index names, node IDs, or a node ID and a group ID with a space between them.
 type reading struct {
 	at     time.Time
 	counts map[string]counts
@@ -24,8 +25,8 @@ type reading struct {
 
 type readings []reading
 
-// lackNodes reports whether nodes failed so often that no increase may be known for them, which takes two
-// readings.
+// lackNodes reports whether a node's searches may be missing altogether, because too few readings include all
+// nodes. It takes two readings of a node's counter to tell how much the counter has grown.
 func (all readings) lackNodes() bool {
 	complete := 0
 	for _, r := range all {
@@ -134,7 +135,8 @@ func (w *watcher) readGroupStats() {
 		return
 	}
 	var header nodesHeader
-	_ = json.Unmarshal(stats["_nodes"], &header) // Without that field, no node is known to have failed.
+	// The error is ignored: if the field _nodes is missing, no node is known to have failed.
+	_ = json.Unmarshal(stats["_nodes"], &header)
 	r := reading{at: time.Now(), counts: map[string]counts{}, failedNodes: header.Failed}
 	for node, text := range stats {
 		var n struct {

@@ -75,8 +75,8 @@ func (t *polledTrace) findExpressions(w *watcher) {
 		if t.expressions[s.index] == nil {
 			text := t.names.Text(s.index)
 			selected := c.Resolve(text)
-			// In OpenSearch a wildcard does not match hidden indices, so system indices count only if the
-			// expression names them.
+			// In OpenSearch a wildcard does not match hidden indices. So system indices count only if the
+			// expression names them explicitly.
 			if !searchlog.IsSystemIndex(text) {
 				selected = slices.DeleteFunc(selected, searchlog.IsSystemIndex)
 			}

@@ -11,16 +11,21 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/searchlog"
 )
 
-// logSource is a log that can be read again with fewer respelled fields, even if it is a pipe.
+// logSource is a log file that can be read several times, even if it is a pipe. [ReadLogs] needs that if several
+// logs cannot be merged. It then reads them again, and ignores more of the respelled fields. Those are fields whose
+// names differ from a known name only in spelling, such as nodeName for node_name.
 type logSource struct {
 	path string
-	// short has all bytes of a pipe that fits in memory.
+	// short has the whole content of a pipe, if that is small enough to keep in memory.
 	short *bytes.Reader
-	// long is what a longer pipe has yielded. It has no respelled field that could prevent a merge.
+	// long has the parsed content of a pipe that was too large to keep. It cannot be parsed again, so it was parsed
+	// without the respelled fields that could prevent a merge.
 	long *searchlog.Log
 }
 
-// read returns a log that the caller may change. Later calls must get the names of the first, or a clone.
+// read parses the log. The caller may change the result. The searches refer to their users, indices and nodes by
+// numbers from the table names. A large pipe is parsed only once, so a later call must get the same table as the
+// first call, or a clone of it.
 func (s *logSource) read(o searchlog.Options, names *searchlog.Names, allowed searchlog.Respellings) (*searchlog.Log, error) {
 	switch {
 	case s.short != nil:

@@ -57,14 +57,16 @@ func (t *polledTrace) usualCounts() []map[searchlog.Name]int {
 	return usual
 }
 
-// placeInWindow gives an index expression to the searches that polls missed in one time window, and adds
-// them to the trace. It combines two sets of counts, and subtracts from both what it adds: w.unseen has
-// the missed searches of each expression, and intervals has those of each node between two polls. It
-// returns how many of the added searches may be in the wrong workload group.
+// placeInWindow gives an index expression to the searches that polls missed in one time window, and adds them to
+// the trace. It returns how many of the added searches may be in the wrong workload group.
 //
-// An expression's usual number of searches is spread at random over the intervals. An excess of more than
-// two standard deviations is treated as a burst and kept together, because spreading it out would make the
-// limit too low.
+// It combines two counts of the missed searches. w.unseen has their number for each index expression, but not their
+// nodes. intervals has their number for each node between two polls, but not their indices. Each search that is
+// added is subtracted from both counts.
+//
+// usual has each expression's usual number of missed searches per window. That many are spread at random over the
+// intervals. An excess of more than two standard deviations is treated as a burst and kept together, because
+// spreading it out would make the limit too low.
 func (t *polledTrace) placeInWindow(
 	w window, intervals []interval, usual map[searchlog.Name]int, random *rand.Rand,
 ) (guessed int) {
@@ -129,14 +131,17 @@ func (t *polledTrace) placementOrder(w window) []searchlog.Name {
 	return append(separate, overlapping...)
 }
 
-// placeBurst adds a burst of n missed searches of an index expression to the trace. It puts them into the
-// poll intervals where they cause the highest concurrency, and subtracts them from the counts in
-// intervals. untouched is a copy of intervals from before any burst was subtracted. The place is chosen
-// from that copy, so that each of two simultaneous bursts gets its worst case.
+// placeBurst adds a burst of n missed searches of an index expression to the trace. It puts them into the poll
+// intervals where they cause the highest concurrency, and subtracts them from the counts in intervals.
 //
-// n can be too low by the number of searches still running at windowEnd (see [polledTrace.countUnseen]).
-// So the burst is enlarged by that number, but by at most half, and only as far as the node counted enough
-// searches. The result is the number of searches added beyond n.
+// untouched is a copy of intervals from before any burst was subtracted. The intervals are chosen from that copy.
+// Otherwise the first of two simultaneous bursts would use up the busiest interval, and the second would not get
+// its worst case.
+//
+// n can be too low, because [polledTrace.countUnseen] has subtracted the searches that were still running at
+// windowEnd, which the per-index counters do not include yet. So the burst is enlarged by the number of those
+// searches. It grows by at most half, and only as far as the node counted enough searches. The result is the number
+// of searches added beyond n.
 func (t *polledTrace) placeBurst(
 	expression searchlog.Name, n int, windowEnd time.Duration, intervals, untouched []interval,
 ) (growth int) {

@@ -37,10 +37,10 @@ func (t *polledTrace) placeSeenPages() {
 	}
 }
 
-// claimUnseen guesses the index expression of a scroll page. It looks for expressions whose per-index
-// counters show unexplained searches around the time of the page. It picks the one with the slowest
-// searches, since polls are least likely to have missed those, and marks one search as explained. It
-// returns 0 if there is no such expression.
+// claimUnseen guesses the index expression of a scroll page. It looks for expressions whose per-index counters show
+// unexplained searches around the time of the page. Of those, it picks the expression with the slowest searches.
+// Polls rarely miss a slow search, so that expression's unexplained count is the most likely to be a page. It then
+// lowers that count by one. It returns 0 if there is no such expression.
 func (t *polledTrace) claimUnseen(page *seenSearch) (slowest searchlog.Name) {
 	var from map[searchlog.Name]int
 	for _, w := range t.windowsAround(page.start, page.gone) {

@@ -9,12 +9,15 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// negligibleShare is the largest fraction of throttled searches with which the import still recommends polls as
-// they are. It is half of what the suggested goal of 2% allows.
+// negligibleShare is the largest fraction of throttled searches that polls may miss without harm. Above it, the
+// import advises the user to put the group in monitor mode before polling. It is half of the 2% in the goal that
+// the import suggests.
 const negligibleShare = 0.01
 
-// noteThrottledShares records in the scenario what fraction of each group's searches its limit throttled.
-// Multiplying d.trafficByGroup by scale must give the number of searches that ran while the cluster was watched.
+// noteThrottledShares records in the scenario what fraction of each group's searches the real cluster throttled.
+//
+// d.trafficByGroup holds either rates or counts, depending on the source. The caller chooses scale so that
+// multiplying by it gives the number of searches that ran while the cluster was watched.
 func (d *Draft) noteThrottledShares(scale float64) {
 	shares := map[string]float64{}
 	for _, g := range d.cluster.Groups {
@@ -29,8 +32,9 @@ func (d *Draft) noteThrottledShares(scale float64) {
 	}
 }
 
-// advisePolls returns the given advice to poll the cluster, followed by lines on what those polls would miss. It
-// returns nil if all searches are in groups with a per-role limit, since polls show no roles.
+// advisePolls returns the lines that advise the user to poll the cluster. The first is advice itself, and the
+// others say what such polls would miss. It returns nil if all searches are in groups with a per-role limit. Polls
+// show no roles, so they would be of no use.
 func (d *Draft) advisePolls(advice string) []string {
 	lines := []string{advice}
 	if throttling := d.throttlingGroups(); throttling != "" {

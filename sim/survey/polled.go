@@ -71,8 +71,8 @@ type polledTrace struct {
 	initialIDs map[string]bool
 
 	seen []seenSearch
-	// intervals has the periods between two polls of a node. To save memory, a period is kept only if
-	// polls missed searches in it, or if it is unusually long.
+	// intervals has the periods between two polls of a node. To save memory, a period is kept only if polls missed
+	// searches in it, or if it is long enough that it may be a stall.
 	intervals []interval
 	// spacings has the time between each successful poll and the one before it.
 	spacings []time.Duration
@@ -239,7 +239,9 @@ func (t *polledTrace) addNode(p *poll, id string, passed, took time.Duration) {
 
 // addEnded adds the searches that ended on a node between two polls.
 func (t *polledTrace) addEnded(node searchlog.Name, last, now *polledNode) {
-	// The difference is negative if the node has restarted, which resets its counter.
+	// missed starts as the number of searches that the node has completed since the previous poll. The searches
+	// that polls saw are subtracted below. If the node has restarted, its counter has fallen, and 0 is used
+	// instead.
 	missed := max(0, now.total-last.total)
 	t.counted += missed
 	now.counted = last.counted + missed
@@ -436,9 +438,9 @@ func (t *polledTrace) leaveOutStalls(w *watcher) scenario.Distortion {
 	}
 }
 
-// nameStalledNodes adds a warning that names the nodes whose polls stalled for at least half of worst,
-// which is the stalled time that the import reports. If that is true of every node, there is no warning.
-// stalled has each node's stalled time, by node ID.
+// nameStalledNodes adds a warning that names the nodes which were most affected by stalled polls. stalled has each
+// node's stalled time, by node ID, and worst is the stalled time that the import reports. A node is named if it
+// stalled for at least half of worst. If every node would be named, there is no warning.
 func (w *watcher) nameStalledNodes(stalled map[string]time.Duration, worst time.Duration) {
 	var names []string
 	for _, n := range w.Nodes {

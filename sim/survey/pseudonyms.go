@@ -61,7 +61,8 @@ func pseudonymize(rows []scenario.Traced, rules []scenario.Rule) {
 		renamePatterns(r.Users, renameUser)
 		renamePatterns(r.Roles, renameRole)
 	}
-	// Several rows can share one slice of roles. This set ensures that each slice is renamed only once.
+	// Several rows can share one slice of roles, which must be renamed only once. This set has the address of the
+	// first element of each slice that has been renamed.
 	renamed := map[*string]bool{}
 	for i := range rows {
 		rows[i].User = renameUser(rows[i].User)

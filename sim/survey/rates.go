@@ -37,7 +37,8 @@ func sumOf(all []increase) (sum increase) {
 // when a shard moves or fails to report, and it jumps back when that shard reports again.
 func (all readings) increases(key string) (trusted []increase) {
 	var previous *reading
-	// lost is how far the counter has dropped without jumping back yet.
+	// lost is how far the counter has dropped and not yet jumped back. While it is positive, growth of more than a
+	// quarter of it is taken for such a jump, and not for searches.
 	var lost int64
 	for i, r := range all {
 		now, present := r.counts[key]

@@ -33,9 +33,11 @@ func (p *rulesPage) next() string {
 
 // readRules fetches each of the cluster's rules once.
 //
-// OpenSearch sorts the rules by ID only if the request has search_after. To continue from the end of the first
-// page would therefore repeat some rules and skip others, so a full first page is followed by all the sorted
-// ones. The first request is not sorted, because a cluster can forbid sorting by ID.
+// OpenSearch sorts the rules by ID only if the request has the parameter search_after. The first request omits that
+// parameter, because a cluster can forbid sorting by ID, and one page is often enough.
+//
+// If there are more pages, readRules starts over and reads all rules in sorted order. Continuing from the end of
+// the unsorted first page would repeat some rules and skip others.
 func (w *watcher) readRules() {
 	var first rulesPage
 	if !w.getOptional("rules", route{rulesPath, rulesPermission}, &first) {
@@ -47,7 +49,7 @@ func (w *watcher) readRules() {
 		var sorted []rulesPage
 		sorted, err = w.readSortedRules()
 		if err == nil {
-			pages = nil // The first page only helps if some of the sorted ones are missing.
+			pages = nil // The sorted pages are complete, so the unsorted first page is not needed.
 		}
 		pages = append(pages, sorted...)
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/searchlog"
 )
 
-// window is the period between two readings of the per-index search counters, usually about a second. The
-// growth of those counters tells which indices were searched by the searches that polls missed.
+// window is the period between two readings of the per-index search counters, usually about a second. Polls miss
+// short searches. The growth of these counters tells which indices the missed searches used.
 type window struct {
 	from, to time.Duration
 	// queries maps each index to the number of shard queries that it completed in this period.
@@ -93,9 +93,10 @@ func (t *polledTrace) queriesPerSearch(indices map[string]Index) map[string]floa
 // countUnseen works out how many searches of each index expression the polls missed in each time window,
 // and stores that in the window's field unseen.
 //
-// It keeps a running balance for each index: the searches that the index's counter shows, minus those that
-// polls saw. A search is subtracted when it starts, although the counter includes it only later. So a slow
-// search never looks like a missed one.
+// It keeps a running balance for each index: the searches that the index's counter shows, minus those that polls
+// saw. A search that polls saw is subtracted in the window in which it starts, although the counter includes it
+// only later. If it were subtracted at its end, the counter could include it first, and it would look like a missed
+// search.
 //
 // A positive balance is attributed to an expression that covers the index. Expressions with short searches
 // go first, because polls mostly miss short searches. Any balance left over counts as direct searches of
@@ -136,8 +137,9 @@ func (t *polledTrace) countUnseen(indices map[string]Index) {
 			}
 		}
 
-		// If an index's counter was reset, its balance starts again at 0. Otherwise it would stay negative
-		// by the searches that the counter lost, and hide searches that polls miss later.
+		// If an index's counter was reset, its balance starts again at 0. The searches that polls saw in this
+		// window were subtracted, but the counter's growth is unknown, so they were never added. The balance would
+		// otherwise stay negative, and hide searches that polls miss later.
 		for _, name := range w.restarted {
 			delete(balance, name)
 		}
