@@ -34,10 +34,10 @@ type task struct {
 	// response is delayed by that much instead. It is 0 for other tasks. See [task.sendWithLatency].
 	skippedLatency time.Duration
 
-	// queueLenAtSend is only set if a worker of the target node submits this task to its own pool. That
-	// worker does so before it takes its next task from the queue, whereas the model may have shortened
-	// the queue already. So this is the queue length that the worker saw, and the pool rejects the task
-	// if the queue was full then.
+	// queueLenAtSend is only set if a worker of the target node submits this task to that node's own pool. It is
+	// the queue length that the worker saw, and the pool rejects the task if the queue was full then. The current
+	// length would be wrong: a real worker submits the task before it takes its next task from the queue, whereas
+	// the model may already have taken that next task.
 	queueLenAtSend int
 	// The response reports the target's queue length and average service time as they were when the
 	// task finished. The coordinator uses them for adaptive replica selection.
@@ -173,8 +173,8 @@ func (t *task) handleResponse() {
 		return
 	}
 	if t.phase == phaseDeferredSend {
-		// This task is no request to a shard. Its only job is to send the search's next query, so the
-		// counts of pending requests below do not include it.
+		// This task is not a request to a shard. Its only job is to send the search's next query. It was never
+		// added to the two counts that are lowered below, so return before them.
 		s.sendHeldQuery(t.sendNextTo, t.queueLenAtFinish)
 		return
 	}
