@@ -12,6 +12,22 @@ import (
 	"github.com/wlmsim/wlmsim/internal/testenv"
 )
 
+const plainDemo = "wlmsim demo"
+
+// runPlainDemo runs the demo for [TestManualCommands], and returns its output. It requires that the demo
+// leaves no file, not even a temporary one, and that it ends by suggesting --out first.
+func runPlainDemo(t *testing.T) string {
+	dir := t.TempDir()
+	output := runManualCommand(t, dir, `TMPDIR="$PWD" `+plainDemo)
+	files, err := os.ReadDir(dir)
+	require.NoError(t, err)
+	require.Empty(t, files)
+
+	lastParagraph := output[strings.LastIndex(output, "\n\n")+1:]
+	require.Equal(t, "wlmsim demo --out review", regexp.MustCompile(`wlmsim .*`).FindString(lastParagraph), output)
+	return output
+}
+
 func TestDemoPageCanBeReplayedWithoutAClone(t *testing.T) {
 	testenv.Slow(t)
 	dir := t.TempDir()
