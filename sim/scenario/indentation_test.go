@@ -33,34 +33,89 @@ steps:
     takes: 3s
     expect: 200`
 
+const nestedScenario = `groups:
+  "g":
+    node_limit: 1
+    'by': username
+  h: {node_limit: 2}
+cluster:
+  managers: 1
+  indices:
+    logs:
+      shards: 2
+    other:
+      shards: 1
+      replicas: 1
+  settings:
+    "wlm.workload_group.mode": enabled
+  data: 2
+steps:
+  - "at": 1s
+    search: a
+  - {at: 2s, search: b}
+  - at: 3s
+    search: c
+    expect:
+      - 200
+      - took < 5s
+seed: 3`
+
+const unindentedListsScenario = `cluster:
+  data: 2
+steps:
+- at: 1s
+  search: a
+- at: 2s
+  search: b
+  via: d1
+- {at: 3s, search: c}
+expect:
+- a.status == 200`
+
 func TestShiftedLineIsBlamedOnItsIndentation(t *testing.T) {
-	parse(t, blockStyleScenario)
-	lines := strings.Split(blockStyleScenario, "\n")
-	blamed := 0
-	for i, line := range lines {
-		content := strings.TrimLeft(line, " ")
-		for _, shift := range []int{-2, -1, 1, 2} {
-			indent := len(line) - len(content) + shift
-			if indent < 0 {
-				continue
-			}
-			shifted := slices.Clone(lines)
-			shifted[i] = strings.Repeat(" ", indent) + content
-			_, err := scenario.Parse("f.yaml", []byte(strings.Join(shifted, "\n")))
-			if err == nil {
-				continue
-			}
-			what := fmt.Sprintf("line %d shifted by %d", i+1, shift)
-			assert.NotContains(t, err.Error(), "unexpected colon", what)
-			assert.NotContains(t, err.Error(), "unexpected text", what)
-			// A key that has moved into another block is valid YAML, and gets the error of that block.
-			if strings.Contains(err.Error(), "wrong indentation") {
-				blamed++
-				assert.Regexp(t, fmt.Sprintf(`^f.yaml:%d:`, i+1), err.Error(), what)
+	certain, ambiguous := 0, 0
+	for _, text := range []string{blockStyleScenario, nestedScenario, unindentedListsScenario} {
+		parse(t, text)
+		lines := strings.Split(text, "\n")
+		for i, line := range lines {
+			content := strings.TrimLeft(line, " ")
+			for _, shift := range []int{-2, -1, 1, 2} {
+				indent := len(line) - len(content) + shift
+				if indent < 0 {
+					continue
+				}
+				shifted := slices.Clone(lines)
+				shifted[i] = strings.Repeat(" ", indent) + content
+				_, err := scenario.Parse("f.yaml", []byte(strings.Join(shifted, "\n")))
+				message, what := fmt.Sprint(err), fmt.Sprintf("line %d, %q, shifted by %d", i+1, content, shift)
+
+				// A key that has moved into another block is valid YAML, and gets the error of that block, if any.
+				assert.NotRegexp(t, `unexpected (colon|text)|want "key: value"`, message, what)
+				if strings.Contains(message, "wrong indentation: either") {
+					ambiguous++
+					assert.Contains(t, message, fmt.Sprintf(" on line %d ", i+1), what)
+				} else if strings.Contains(message, "wrong indentation") {
+					certain++
+					assert.Regexp(t, fmt.Sprintf(`^f.yaml:%d:`, i+1), message, what)
+				}
 			}
 		}
 	}
-	assert.GreaterOrEqual(t, blamed, 60)
+	assert.GreaterOrEqual(t, certain, 150)
+	assert.LessOrEqual(t, ambiguous, 10)
+}
+
+// Moving either line gives a file that is indented regularly, so the text cannot tell which was meant.
+func TestEquallyLikelyLinesAreBothNamed(t *testing.T) {
+	for text, want := range map[string]string{
+		"cluster:\n  managers: 1\ndata: 2\n  workers: 4":                      `either key "data" on line 3 or key "workers" on line 4 is misplaced`,
+		"cluster:\n  managers: 1\nseed: 2\n  profile: x":                      `either key "seed" on line 3 or key "profile" on line 4 is misplaced`,
+		"steps:\n- {search: a}\n  - {search: b}":                              "either the list item on line 2 or the list item on line 3 is misplaced",
+		"cluster:\n  data: 2\nabout: It is slow, so\n  beware: it takes long": "or quote the text if line 4 continues it",
+	} {
+		_, err := scenario.Parse("f.yaml", []byte(text))
+		require.ErrorContains(t, err, want, text)
+	}
 }
 
 func TestOnlyMisalignedKeysAreBlamedOnIndentation(t *testing.T) {
@@ -76,6 +131,11 @@ func TestOnlyMisalignedKeysAreBlamedOnIndentation(t *testing.T) {
 		"cluster:\n   data: 2\n   queue: 3\n    workers: 4":           `4:5: wrong indentation: key "workers"`,
 		"steps:\n  - at: 1s\n    search: a\n  takes: 3s":              `key "takes" starts in column 3, but key "search" on line 3`,
 		"steps:\n  - search: a\n    via:\n      - d1\n   - search: b": "5:4: wrong indentation: this list item starts in column 4, but the item on line 2",
+		"groups:\n  g:\n    node_limit: 1\n     \"by\": role":         `4:6: wrong indentation: key "by" starts in column 6, but key "node_limit" on line 3`,
+		"about: |\n  a: b\n    c: d\nseed: 1\n profile: x":            `5:2: wrong indentation: key "profile" starts in column 2, but key "seed" on line 4`,
+		"steps:\n  - {at: 1s,\n   search: a}\n   - {search: b}":       "4:4: wrong indentation: this list item starts in column 4, but the item on line 2",
+		"cluster:\n  nodes 3 # c\n  queue: 5":                         "unexpected text",
+		"cluster:\n    data: 2\ngroups:\n        g: {}\n    h: {}":    `key "g" on line 4`,
 		"about: Beware: slow\n  seed: 1":                              "unexpected colon",
 		"groups:\n  g: \"a\" b":                                       "unexpected text",
 	} {

@@ -1,0 +1,165 @@
+package safeyaml
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// keyPattern matches a line that begins with a key. Its groups are the indentation, the dash of a list
+// item, the key with any quotes, and the rest of the line.
+var keyPattern = regexp.MustCompile(`^( *)(- +)?(\w[\w.-]*|"[^"]+"|'[^']+'):( .*)?$`)
+
+// quoted matches a string in quotes, whose brackets do not count.
+var quoted = regexp.MustCompile(`"[^"]*"|'[^']*'`)
+
+// line is a line of text that is neither blank nor a comment. If it has neither a dash nor a key, it is part of a value.
+type line struct {
+	number int
+	isItem bool   // isItem is true if the line begins with the dash of a list item.
+	key    string // key has any quotes, and is "" if the line does not begin with a key.
+	value  string // value is the text after the key, without a comment.
+	// indent counts the leading spaces, and keyOffset also the dash of a list item.
+	indent, keyOffset int
+	// list and mapping are set by [arrange]. They identify the blocks to which the line's dash and key belong,
+	// by the number of the block's first line. Both are 0 if the line fits into no block.
+	list, mapping int
+}
+
+func (l *line) keyName() string   { return strings.Trim(l.key, `"'`) }
+func (l *line) opensBlock() bool  { return l.key != "" && l.value == "" }
+func (l *line) startsEntry() bool { return l.key != "" || l.isItem }
+func (l *line) fits() bool        { return l.list != 0 || l.mapping != 0 }
+
+func (l *line) shift(spaces int) {
+	l.indent += spaces
+	l.keyOffset += spaces
+}
+
+func contentLines(text string) (lines []line) {
+	number := 0
+	openBrackets := 0
+	literalOffset := -1 // This is the offset of a key whose value, after | or >, may still continue.
+	for raw := range strings.Lines(text) {
+		number++
+		content := strings.TrimSpace(raw)
+		if content == "" || content[0] == '#' {
+			continue
+		}
+		indent := len(raw) - len(strings.TrimLeft(raw, " "))
+		l := line{number: number, indent: indent, keyOffset: indent}
+		switch {
+		case openBrackets > 0:
+			openBrackets += unclosedBrackets(content)
+		case literalOffset >= 0 && indent > literalOffset:
+		default:
+			l.isItem = strings.HasPrefix(raw[indent:], "- ")
+			value := strings.TrimLeft(content, "- ")
+			if m := keyPattern.FindStringSubmatch(strings.TrimRight(raw, "\r\n")); m != nil {
+				value, _, _ = strings.Cut(m[4], " #")
+				value = strings.TrimSpace(value)
+				l.key, l.value = m[3], value
+				l.keyOffset += len(m[2])
+			}
+			openBrackets, literalOffset = 0, -1
+			if startsWithAny(value, "[{") {
+				openBrackets = unclosedBrackets(value)
+			} else if startsWithAny(value, "|>") {
+				literalOffset = l.keyOffset
+			}
+		}
+		lines = append(lines, l)
+	}
+	return lines
+}
+
+func startsWithAny(text, characters string) bool { return strings.IndexAny(text, characters) == 0 }
+
+// unclosedBrackets returns how many more brackets and braces a line opens than it closes.
+func unclosedBrackets(text string) int {
+	text, _, _ = strings.Cut(quoted.ReplaceAllString(text, ""), " #")
+	return strings.Count(text, "[") + strings.Count(text, "{") - strings.Count(text, "]") - strings.Count(text, "}")
+}
+
+// block is a list or mapping that is written with indentation instead of brackets.
+type block struct {
+	offset      int // offset is that of each dash or key.
+	isList      bool
+	first, last int // first and last are the indexes of the lines that start its first and its latest entry.
+}
+
+// misfitCost is the oddity of a line that fits into no block. It outweighs any unusual but valid indentation nearby.
+const misfitCost = 100
+
+// arrange assigns each line to its blocks. It returns the blocks that are open at the end, outermost first, and
+// a score for how odd the indentation is. The score is 0 if every block is indented alike and no key lacks a value.
+func arrange(lines []line) (open []block, oddity int) {
+	// These count the blocks by how much further they are indented than their key. Two spaces start with a
+	// vote, so that they win in a short file.
+	mappingSteps, listSteps := map[int]int{2: 1}, map[int]int{}
+	var parent *line // This is the line above, if its key has no value yet.
+	for i := range lines {
+		l := &lines[i]
+		l.list, l.mapping = 0, 0
+		if !l.startsEntry() {
+			parent = nil
+			continue
+		}
+
+		opened := block{offset: l.indent, isList: l.isItem, first: i}
+		switch {
+		case len(open) == 0:
+			oddity += min(l.indent, 1)
+			open = append(open, opened)
+		case parent != nil && l.isItem && l.indent >= parent.keyOffset:
+			listSteps[l.indent-parent.keyOffset]++
+			open = append(open, opened)
+		case parent != nil && l.indent > parent.keyOffset:
+			mappingSteps[l.indent-parent.keyOffset]++
+			open = append(open, opened)
+		default:
+			at := slices.IndexFunc(open, func(b block) bool { return b.offset == l.indent && b.isList == l.isItem })
+			if at < 0 {
+				oddity += misfitCost
+				continue
+			}
+			if parent != nil {
+				oddity++
+			}
+			open = open[:at+1]
+		}
+
+		own := &open[len(open)-1]
+		own.last = i
+		if l.isItem {
+			l.list = lines[own.first].number
+		} else {
+			l.mapping = lines[own.first].number
+		}
+		if l.isItem && l.key != "" { // The item is a mapping, which begins with this key.
+			l.mapping = l.number
+			open = append(open, block{offset: l.keyOffset, first: i, last: i})
+		}
+		parent = nil
+		if l.opensBlock() {
+			parent = l
+		}
+	}
+
+	for step, count := range listSteps {
+		if step != 0 && mappingSteps[step] == 0 { // A list is indented like a mapping, or not at all.
+			oddity += count
+		}
+	}
+	return open, oddity + outliers(mappingSteps) + outliers(listSteps)
+}
+
+// outliers returns how many of the counted values differ from the most common one.
+func outliers(counts map[int]int) int {
+	total, most := 0, 0
+	for _, count := range counts {
+		total += count
+		most = max(most, count)
+	}
+	return total - most
+}
