@@ -13,7 +13,7 @@ import (
 
 // targetOf returns the flags that a suggested command needs to reach the same cluster as this one. Flags that
 // came from environment variables are among them, since the user may paste the command into another terminal.
-// A password is never among them.
+// A password is never among them. If the user has typed one, a placeholder shows where to type it again.
 func (f *ctlFlags) targetOf(flags *pflag.FlagSet) control.Target {
 	address := ""
 	if flags.Changed("control") {
@@ -42,7 +42,20 @@ func (f *ctlFlags) targetAt(address string, flags *pflag.FlagSet) control.Target
 	} else if !logsInWithFlags && userInAddress != "" {
 		words = append(words, "--user", userInAddress)
 	}
+	if f.hasTypedPassword(flags) {
+		words = append(words, "--password", "YOUR_PASSWORD")
+	}
 	return control.Target(shellsyntax.Join(runtime.GOOS, words...))
+}
+
+// hasTypedPassword reports whether ctl logs in with a password from --password or from the address. A suggested
+// command finds any other password by itself, in WLMSIM_PASSWORD or under --secure, and a placeholder would override it.
+func (f *ctlFlags) hasTypedPassword(flags *pflag.FlagSet) bool {
+	if f.password != "" {
+		return onCommandLine(flags.Lookup("password"))
+	}
+	_, userInAddress := cutLogin(f.address)
+	return f.secure == "" && userInAddress != ""
 }
 
 // cutLogin removes the user and the password from an address such as https://alice:secret@host:9290, and also

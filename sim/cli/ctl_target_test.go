@@ -133,7 +133,7 @@ func TestCtlSuggestsCommandsThatReachASecureCluster(t *testing.T) {
 	ca := filepath.Join(secrets, "ca.pem")
 	c.login = []string{"--tls-ca", ca, "--password", "hush"}
 	_, _, errs = c.try("limit")
-	require.Contains(t, errs, result.Command("ctl", "--control", c.Control, "--tls-ca", ca, "limit"))
+	require.Contains(t, errs, result.Command("ctl", "--control", c.Control, "--tls-ca", ca, "--password", "YOUR_PASSWORD", "limit"))
 }
 
 func TestCtlSuggestsItsFlagsButNeverAPassword(t *testing.T) {
@@ -143,10 +143,10 @@ func TestCtlSuggestsItsFlagsButNeverAPassword(t *testing.T) {
 	for _, row := range []struct{ variable, flags, want string }{
 		{"", "--control ADDRESS", "--control ADDRESS"},
 		{"WLMSIM_CONTROL=ADDRESS", "", "--control ADDRESS"},
-		{"", "--control ADDRESS --user al --password hush", "--control ADDRESS --user al"},
+		{"", "--control ADDRESS --user al --password hush", "--control ADDRESS --user al --password YOUR_PASSWORD"},
 		{"WLMSIM_PASSWORD=hush", "--control ADDRESS", "--control ADDRESS"},
-		{"", "--control http://al:hush@ADDRESS", "--control http://ADDRESS --user al"},
-		{"", "--control al%20b:hush@hush@ADDRESS", "--control ADDRESS --user " + result.Quoted("al b")},
+		{"", "--control http://al:hush@ADDRESS", "--control http://ADDRESS --user al --password YOUR_PASSWORD"},
+		{"", "--control al%20b:hush@hush@ADDRESS", "--control ADDRESS --user " + result.Quoted("al b") + " --password YOUR_PASSWORD"},
 		{"", "--control ADDRESS --user al", "--control ADDRESS"},
 	} {
 		t.Run(row.variable+" "+row.flags, func(t *testing.T) {
@@ -165,6 +165,27 @@ func TestCtlSuggestsItsFlagsButNeverAPassword(t *testing.T) {
 	_, _, errs = command("ctl", "status", "--control", "al:hu/sh@"+address)
 	require.Contains(t, errs, "its login is invalid")
 	require.NotContains(t, errs, "hu/sh")
+}
+
+func TestCtlSuggestsWhereToTypeThePasswordAgain(t *testing.T) {
+	t.Parallel()
+	controller, api := stubCluster(t)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if user, password, _ := r.BasicAuth(); user != "al" || password != "hush" {
+			http.Error(w, "wrong login", http.StatusUnauthorized)
+			return
+		}
+		api.ServeHTTP(w, r)
+	}))
+	defer server.Close()
+
+	for _, login := range []string{server.URL + " --user al --password hush", "al:hush@" + server.Listener.Addr().String()} {
+		code, out, errs := command(strings.Fields("ctl pause m2 --control " + login)...)
+		require.Zero(t, code, errs)
+		require.NotContains(t, out+errs, "hush")
+		follow(t, strings.Replace(out, "YOUR_PASSWORD", "hush", 1))
+		require.Empty(t, controller.Status(t.Context()).Faults)
+	}
 }
 
 func TestCtlSuggestsShortCommandsForTheDefaultCluster(t *testing.T) {
