@@ -17,8 +17,8 @@ type bucketID struct {
 // role, so the buckets are numbered in the order of their first use.
 type bucketLabels struct {
 	numbers map[bucketID]int
-	shared  map[uint64]bool // by hash
-	nodes   map[string]bool // those with a bucket of their own
+	shared  map[uint64]bool // the hashes of the shared buckets
+	nodes   map[string]bool // the nodes on which a search has asked for a local permit
 }
 
 func newBucketLabels(trace []event) *bucketLabels {
@@ -47,15 +47,16 @@ func (l *bucketLabels) idOf(e *event) bucketID {
 	return bucketID{e.Node, e.Bucket}
 }
 
-// lacksCount reports whether an event is a coordinator's, about a shared bucket. Only the bucket's owner
-// counts its permits, so the Held of such an event means nothing.
+// lacksCount reports whether e is an event that a coordinator has emitted about a shared bucket. Only the bucket's
+// owner counts its permits, so the Held field of such an event means nothing.
 func (l *bucketLabels) lacksCount(e *event) bool {
 	fromOwner := e.Kind == string(probe.SharedGrant) || e.Kind == string(probe.SharedReturn)
 	return l.shared[e.Bucket] && !fromOwner
 }
 
-// suffix returns what follows the description of an event, such as " (bucket 2)". A request for a permit
-// also says what the bucket is: " (bucket 2: g by username)". A schedule with one bucket has no suffixes.
+// suffix returns the text that follows the description of an event, such as " (bucket 2)". If the event is a
+// request for a permit, the suffix also describes the bucket: " (bucket 2: g by username)". A schedule with only
+// one bucket has no suffixes.
 func (l *bucketLabels) suffix(e *event) string {
 	if len(l.numbers) < 2 || e.Bucket == 0 {
 		return ""
@@ -72,7 +73,8 @@ func (l *bucketLabels) suffix(e *event) string {
 	return ""
 }
 
-// describe says which bucket a request for a permit is for. The detail of its event is the group's key "by".
+// describe says which bucket a request for a permit is for. The request's Detail holds the group's "by" setting,
+// such as "username".
 func (l *bucketLabels) describe(request *event) string {
 	parts := []string{request.Group + " by " + request.Detail}
 	if l.shared[request.Bucket] {

@@ -11,9 +11,9 @@ import (
 	simworld "github.com/wlmsim/wlmsim/sim/world"
 )
 
-// delay says what a schedule of a whole cluster has kept waiting while an election step or the stall
-// advanced the clock. The higher it is, the less a run of the same actions is likely to show the schedule's
-// outcome, because a run delays nothing unless a fault says so.
+// delay says what a schedule of a whole cluster has kept waiting while an election step or the stall advanced the
+// clock. The higher the value, the less likely "wlmsim run" is to show the schedule's outcome for the same actions,
+// because a run delays nothing unless the file injects a fault that does.
 type delay uint8
 
 const (
@@ -26,8 +26,9 @@ const (
 // between two actions is not delayed, since a client may send its request at any time.
 func (x *execution) delayedThreads() uint64 { return x.readyThreads() &^ x.actorsBeforeAction() }
 
-// delayOf classifies the set of the threads that wait during a step of the clock. A crashed node's gossip
-// messages are not among the [execution.threadsThatMayLag], but neither are they between running nodes.
+// delayOf returns the kind of [delay] that results if the given threads wait while the clock advances. Holding back
+// a crashed node's gossip messages counts only as a lagDelay, because they are not between running nodes. This
+// differs from [execution.threadsThatMayLag], which does not include those messages.
 func (x *execution) delayOf(delayed uint64) delay {
 	switch {
 	case delayed == 0 || x.singleNode:
@@ -38,12 +39,13 @@ func (x *execution) delayOf(delayed uint64) delay {
 	return requestDelay
 }
 
-// threadsThatMayLag returns the set of the threads that may wait across an election even if requests must not.
+// threadsThatMayLag returns the set of the threads that an election step may keep waiting, even in a schedule that
+// must delay no request (see [program.sparesRequests]).
 //
-// A slow applier is what the registration lag is made of. A crashed node's Raft messages may come late,
-// as if they had been lost with it. Those between running nodes may not: the leader would step down, and
-// fail the writes in flight. Nor may any gossip message, since a search learns from one that a node has
-// crashed, and then tries a replica.
+// Appliers may wait, because a slow applier is the cause of the registration lag, which explorations are meant to
+// find. A crashed node's Raft messages may wait, as if they had been lost in the crash. Raft messages between
+// running nodes may not wait: the leader would step down, and fail the writes in flight. No gossip message may wait
+// either, because gossip tells a search that a node has crashed, so that the search can try a replica.
 func (x *execution) threadsThatMayLag() uint64 {
 	return x.applierThreads | x.channelsOfCrashedNodes(simworld.RaftPort)
 }
@@ -65,7 +67,8 @@ func (x *execution) channelsOfCrashedNodes(ports ...int) (set uint64) {
 	return set
 }
 
-// describeDelay returns the words that follow the time in the row of a step of the clock, or "".
+// describeDelay returns a phrase such as ", which delays m1.applier", or "" if no thread is delayed. The step table
+// appends the phrase to the row of a step that advances the clock.
 func (p *program) describeDelay(delayed uint64) string {
 	if delayed == 0 {
 		return ""
@@ -78,13 +81,14 @@ func (p *program) describeDelay(delayed uint64) string {
 	return ", which delays " + english.List(names, shownThreads)
 }
 
-// delayNote names the failed checks that have failed only in schedules with a [requestDelay]. Without it, the
-// reader would blame the file's faults.
+// delayNote returns a note that names the checks that have failed only in schedules with a [requestDelay]. Without
+// the note, the reader would blame the file's faults for a failure that may need the delay.
 func (ex *explorer) delayNote(checks []result.Check) []result.Warning {
 	var names []string
 	line := 0
 	for _, c := range checks {
-		// A check shows its schedule with the least delay.
+		// c.Schedule is the failing schedule with the least delay. If it delays a request, all failing schedules
+		// do.
 		if c.Verdict != check.Failed || ex.delayOfExample(c.Schedule) != requestDelay {
 			continue
 		}

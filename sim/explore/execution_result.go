@@ -37,8 +37,9 @@ type executionResult struct {
 	// values holds the final value of each expression under the file's "observe" key. Together
 	// these values are the execution's outcome.
 	values []any
-	// renamedOutcomes holds, for each of [twins.renamings], the key of the outcome that it should have.
-	// It is nil unless the chooser was a [renamedSchedule] and the execution ended normally.
+	// renamedOutcomes holds the key of the outcome that is predicted for each renaming of this schedule (see
+	// [twins]), in the order of [twins.renamings]. It is nil unless the chooser was a [renamedSchedule] and the
+	// execution ended normally.
 	renamedOutcomes []string
 	// hadTimeouts is set if a request may have timed out for another reason than the stall.
 	hadTimeouts bool

@@ -12,8 +12,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// mergeEvery is the real time after which the workers start no more schedules, until those that
-// they have finished are merged. A whole batch of slow schedules can take minutes.
+// mergeEvery is how long, in real time, the workers keep starting schedules before their results are merged and the
+// progress is reported. Merging only at the end of a batch would be too rare, because a batch of slow schedules can
+// take minutes.
 const mergeEvery = 500 * time.Millisecond
 
 // executeBatch executes a schedule for each chooser, and passes the results to merge in order. It ends early
@@ -44,8 +45,10 @@ func (ex *explorer) executeBatch(
 	return true, nil
 }
 
-// finishBatch executes the rest of a single node's batch without merging it. Each execution adds to the
-// report's searches and warnings, which must not depend on how many fitted into mergeEvery.
+// finishBatch executes the remaining schedules of a single node's batch after the exploration has ended early, and
+// discards their results. Executions also record searches and warnings for the report as a side effect. If the
+// remaining schedules were skipped, the report would depend on how many of them had fitted into mergeEvery, and
+// thus on the machine's speed.
 func (ex *explorer) finishBatch(rest []chooser) {
 	if ex.singleNode && ex.deadlock == nil && ex.options.Context.Err() == nil {
 		ex.reportProgress()
@@ -53,8 +56,9 @@ func (ex *explorer) finishBatch(rest []chooser) {
 	}
 }
 
-// executeSome executes the first schedule and, for a single node, those that begin within mergeEvery. A whole
-// cluster that already has a result executes none after the context has ended.
+// executeSome executes the first few schedules of choosers, and returns their results. For a single node, it
+// executes the first schedule and all others that can start within mergeEvery. For a whole cluster, it executes
+// only the first. If the context has ended, it skips even that one, unless the exploration has no result yet.
 func (ex *explorer) executeSome(choosers []chooser, traced bool) []executionResult {
 	switch {
 	case !ex.singleNode && ex.schedules == 0:
@@ -65,7 +69,8 @@ func (ex *explorer) executeSome(choosers []chooser, traced bool) []executionResu
 	ctx, cancel := context.WithTimeout(ex.options.Context, mergeEvery)
 	defer cancel()
 
-	// A worker whose bubble deadlocks or leaks at its end sends its last schedule twice.
+	// Leave room for one extra result per worker, so that sending never blocks. If a worker's bubble deadlocks or
+	// leaks a goroutine at its end, the worker reports its last schedule a second time.
 	finished := make(chan executionResult, len(choosers)+ex.options.Workers)
 	inOrder := make(chan []executionResult, 1)
 	go func() {
@@ -87,7 +92,8 @@ func (ex *explorer) executeSome(choosers []chooser, traced bool) []executionResu
 // reportUnmerged reports what the finished schedules of a stopped exploration have found, without waiting for
 // the running ones. The process may be killed before the slowest of those ends.
 func (ex *explorer) reportUnmerged(finished <-chan executionResult) {
-	// The results come in any order, and are merged properly later. So they go into a copy.
+	// Merge the results into a copy of the explorer, because they arrive here in any order. The caller later merges
+	// them into ex in the right order.
 	preview := *ex
 	preview.options.Progress, preview.options.Until = nil, nil
 	preview.options.Context = progresstext.WithUntil(ex.options.Context, nil)
@@ -96,7 +102,7 @@ func (ex *explorer) reportUnmerged(finished <-chan executionResult) {
 
 	for x := range finished {
 		preview.inconclusiveReason = "" // A stuck schedule must not hide the failure of an earlier one.
-		_, _ = preview.add(x)           // The proper merge reports an error.
+		_, _ = preview.add(x)           // The later merge into ex reports any error.
 		preview.schedulesLeft = max(0, preview.schedulesLeft-1)
 		if len(finished) == 0 {
 			preview.reportProgress()
@@ -135,8 +141,8 @@ func (ex *explorer) reportProgress() {
 	report(e)
 }
 
-// resultIfStopped returns the result that the exploration would have if it ended now. A required outcome
-// that a later schedule may reach is no failure in it.
+// resultIfStopped returns the result that the exploration would have if it ended now. A required outcome that is
+// still missing does not count as a failure, if a later schedule may reach it.
 func (ex *explorer) resultIfStopped() *result.Result {
 	stopped := *ex
 	stopped.inconclusiveReason = cmp.Or(ex.inconclusiveReason, stoppedEarly)

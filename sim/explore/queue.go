@@ -38,7 +38,8 @@ func newScheduleQueue(b bounds) *scheduleQueue {
 // same bug, and a large exploration may never get past them.
 func (q *scheduleQueue) shuffle() { q.shuffler = rand.New(rand.NewPCG(0, 0)) }
 
-// keepCanonical drops the schedules that are not canonical (see [twins]), now and from now on.
+// keepCanonical removes the queued schedules that are not canonical (see [twins]), and keeps such schedules from
+// being queued later.
 func (q *scheduleQueue) keepCanonical(t *twins) {
 	q.twins = t
 	for i, group := range q.byCost {
@@ -49,8 +50,8 @@ func (q *scheduleQueue) keepCanonical(t *twins) {
 	}
 }
 
-// push queues the schedule that leaves a parent at a branch, and whose preemptions c describes. It
-// drops the schedule instead in two cases:
+// push queues the schedule that follows parent up to the branch b, and differs from parent there. c describes the
+// new schedule's preemptions. It drops the schedule instead in two cases:
 //
 //   - The schedule has too many preemptions.
 //   - The schedule repeats another schedule's order of lock and atomic operations
@@ -140,9 +141,9 @@ func lengthOf(groups [][]packedSchedule) (n int) {
 // changes one step. The new schedule either runs a different thread in that step, or interrupts
 // the step just before a lock or atomic operation.
 //
-// steps and choices are those of the execution of the schedule executed. Other threads are tried only
-// after the step at which it left its own parent, and interruptions only from that step on. Any
-// other change would repeat a schedule that an earlier call has derived.
+// steps and choices were recorded while the given schedule was executed. That schedule itself differs from its
+// parent at executed.branchStep. Other threads are tried only after that step, and interruptions only from that
+// step on. A change at an earlier point would repeat a schedule that an earlier call has derived.
 func (q *scheduleQueue) branch(executed *pendingSchedule, steps []move, choices []choicePoint) {
 	queued := q.length()
 	parent := q.tree.addParent(executed, steps)

@@ -8,9 +8,9 @@ package explore
 // cluster is idle, and the chooser either waits (see [execution.canWait]) or begins one of them.
 type waitingSampler struct {
 	*sampler
-	// postponeRate is the probability that an action is postponed until the cluster is idle. waitRate
-	// is the probability of one more wait when it is. Both are drawn per schedule, so that some
-	// schedules perform every action alone and others mix overlaps with gaps.
+	// postponeRate is the probability that an action is postponed until the cluster is idle. waitRate is the
+	// probability of one more wait while the cluster is idle. Both are chosen at random for each schedule, so that
+	// some schedules perform every action alone and others mix overlaps with gaps.
 	postponeRate, waitRate float64
 	// startOf holds the step at which an actor's next action begins at the latest, or [promptly] or
 	// [whenIdle]. An actor has no entry until it is parked before that action.
@@ -18,31 +18,34 @@ type waitingSampler struct {
 }
 
 const (
-	// promptly is the start of an action that competes by its priority, like any other step.
+	// promptly, in [waitingSampler.startOf], marks an action that is not postponed. Its actor competes with the
+	// other threads by priority.
 	promptly = -1
-	// whenIdle is the start of an action that begins only when the cluster is idle.
+	// whenIdle, in [waitingSampler.startOf], marks an action that begins only when the cluster is idle.
 	whenIdle = MaxSteps
 )
 
 const (
-	// minPostponeRate keeps a waiting schedule from being one more prompt schedule.
+	// minPostponeRate is the lower bound of [waitingSampler.postponeRate]. With a rate near 0, a waiting schedule
+	// would hardly differ from a prompt schedule.
 	minPostponeRate = 0.25
-	// minWaitRate and maxWaitRate bound [waitingSampler.waitRate]. A failover takes several waits in a
-	// row, so they must be likely. They must not be certain, or a timer that fires again and again would
-	// use up the schedule's steps.
+	// minWaitRate and maxWaitRate bound [waitingSampler.waitRate]. A failover takes several waits in a row, so a
+	// wait must be likely. It must not be certain, or a timer that fires again and again would use up the
+	// schedule's steps.
 	minWaitRate, maxWaitRate = 0.5, 0.95
-	// maxStartDelay is the most steps by which an action is delayed, unless it waits for an idle cluster.
-	// It is about the length of one update, so that a fault or a search can hit any part of one.
+	// maxStartDelay is the most steps by which an action is delayed, unless it waits for an idle cluster. One
+	// update takes about this many steps, so a fault or a search can hit any part of an update.
 	maxStartDelay = 40
-	// stallRate is the probability of the stall whenever the cluster is idle. Only there can it pass
-	// in full without making a request time out, which is how an exploration loads new rules. A
-	// schedule has only one stall, so a higher rate would rarely leave it for the later idle moments.
+	// stallRate is the probability of the stall whenever the cluster is idle. Only in an idle cluster can the stall
+	// last for its full duration without making a request time out. An exploration needs such a stall for the nodes
+	// to load new rules. A schedule has only one stall, so a higher rate would rarely leave it for the later idle
+	// moments.
 	stallRate = 0.3
 )
 
 // newWaitingSampler returns the chooser of the nth waiting schedule.
 func (ex *explorer) newWaitingSampler(n int) *waitingSampler {
-	// The complement gives it other random numbers than any prompt schedule has.
+	// Seed the sampler with ^n, so that its random numbers differ from those of every prompt schedule.
 	s := &waitingSampler{sampler: ex.newSampler(^n), startOf: map[int]int{}}
 	s.postponeRate = s.drawBetween(minPostponeRate, 1)
 	s.waitRate = s.drawBetween(minWaitRate, maxWaitRate)
@@ -61,8 +64,8 @@ func (s *waitingSampler) choose(c choice) (move, error) {
 }
 
 func (s *waitingSampler) chooseMove(c choice) (move, error) {
-	// Election steps in the middle of a race are left to the prompt schedules. They would be used up
-	// in the first steps, and make most requests time out.
+	// Take no election steps, which are left to the prompt schedules. Here they would be used up in the first
+	// steps, and make most requests time out.
 	c.ready &^= 1 << s.timeThread
 	var stall uint64
 	if s.stallThread != noThread {
@@ -106,7 +109,8 @@ func (s *waitingSampler) splitActors(c choice) (due, postponed uint64) {
 	return due, postponed
 }
 
-// drawStart returns the start of an action that could first begin at the given step.
+// drawStart chooses at random when an action begins, and returns a value for [waitingSampler.startOf]. step is the
+// earliest step at which the action could begin.
 func (s *waitingSampler) drawStart(step int) int {
 	switch {
 	case s.random.Float64() < s.postponeRate:
