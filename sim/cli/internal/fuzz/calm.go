@@ -11,8 +11,9 @@ func (g *generator) writeCalmCluster() {
 	g.printf("groups:\n  fits: {node_limit: 4, shared_limit: 1}\n  moves: {shared_limit: %d, by: username}", limit)
 	g.printf("expect: [stats.fits.total_throttled == 0]\nsteps:")
 
-	// A multi-search exactly fits the two limits of its group, so nothing may be throttled. The update keeps the
-	// shared limit, and on the owner a release takes no time.
+	// Send a multi-search whose concurrency equals the sum of the group's node limit and shared limit, so nothing
+	// may be throttled. The update before it changes only the node limit, and must keep the shared limit. The
+	// search goes through d1, the owner of the shared bucket, where releasing a permit takes no time.
 	t.step(0, "put_group: fits, node_limit: %d", limit)
 	t.step(time.Second, "search: multi, group: fits, via: d1, searches: 6, max_concurrent: %d, takes: 100ms", limit+1)
 

@@ -18,9 +18,9 @@ func (g *generator) options() string {
 // newCommonID returns a new step ID for a search that is sent with the X-Opaque-Id [player.CommonOpaqueID].
 func (w *episodeWriter) newCommonID() string { return player.CommonOpaqueID + "-" + w.newID() }
 
-// newSearchID returns the id of a search, which shares its X-Opaque-Id if the test's clients repeat
-// theirs. A search with lookups or remote indices must use newID instead, because the checks could
-// not tell its parts from those of other searches.
+// newSearchID returns a new step ID for a search. If w.repeatsID is set, the ID makes the search use the same
+// X-Opaque-Id as other searches. A search with lookups or remote indices must use newID instead, because the checks
+// could not tell its parts from those of other searches.
 func (w *episodeWriter) newSearchID() string {
 	if w.repeatsID {
 		return w.newCommonID()
@@ -40,9 +40,10 @@ func (w *episodeWriter) twinSearches(at time.Duration) {
 	w.step(at+w.upTo(takes+10*ms), "end: %s", pick(w.generator, ids...))
 }
 
-// overfillWithCommonID sends an idle cluster more searches with one X-Opaque-Id than a new group
-// admits. They begin and end well apart, also if a setting cancels them after 400 ms, because the
-// checks tell their shared permits apart by the order of the messages.
+// overfillWithCommonID creates a group in an idle cluster, and sends one search more than the group admits, all
+// with the same X-Opaque-Id. The checks can tell the shared permits of these searches apart only by the order of
+// the messages. So the searches begin and end well apart from each other, even if a setting cancels them after 400
+// ms.
 func (w *episodeWriter) overfillWithCommonID() {
 	const spacing = 160 * ms // 400 ms is 2.5 times this, so a cancellation falls midway between two starts.
 	limits, capacity := w.limits()

@@ -8,13 +8,14 @@ import (
 // contention is a race of two equal clients, which meet at every lock and counter on their path.
 type contention struct {
 	limit, free int      // the bucket's limit, and how many of its permits are free when the race begins
-	searches    []string // of each client
-	mode        string   // resiliency mode; "": one that throttles
+	searches    []string // how each of a client's searches ends: finishes, holds or fails
+	mode        string   // the group's resiliency mode; "" picks one that throttles
 	deep        bool     // two preemptions, so that a release can interrupt a rejection
 	kind        limitKind
 }
 
-// limitKind is the code that counts the contended permits.
+// limitKind is the kind of limit for whose permits the clients compete. Each kind exercises different code in the
+// throttle.
 type limitKind int
 
 const (
@@ -32,8 +33,9 @@ const (
 	fails    = ", index: gone"
 )
 
-// contentions cover a bucket's creation, its last permit, its removal and each outcome. A second
-// search exposes a count that the first ones left wrong.
+// contentions lists the races of this kind. Together they cover the creation of a bucket, its last free permit, its
+// removal, and each way in which a search can end. Where a client sends a second search, that search shows whether
+// the first searches have left the bucket's count wrong.
 var contentions = [...]contention{
 	{limit: 1, free: 1, searches: []string{finishes, holds}},
 	{limit: 1, free: 0, searches: []string{finishes}, mode: "monitor"},

@@ -45,7 +45,8 @@ func Steps(results []*result.Result) (c Coverage) {
 	return c
 }
 
-// Invariants returns the coverage of the invariants. A test reaches one if it was checked.
+// Invariants returns the coverage of the invariants. An invariant counts as reached if some test has given it a
+// verdict other than "not checked".
 func Invariants(results []*result.Result) (c Coverage) {
 	for _, m := range scenario.Invariants() {
 		exercisesInvariant := func(r *result.Result) bool { return exercises(r, m.Invariant) }

@@ -7,7 +7,8 @@ import (
 )
 
 const (
-	// livenessDeadline is how long a healed majority may take to have a leader and its members.
+	// livenessDeadline is how long a majority of the nodes may take, after its faults have ended, to have a leader
+	// and to know each other as members.
 	livenessDeadline = 10 * time.Second
 	// leaderChecks is how long OpenSearch's failure detection keeps a leader that is silent.
 	leaderChecks = 33 * time.Second
@@ -17,7 +18,8 @@ const (
 // one manager, the outsider, stays away, and the other nodes, the core, must recover within seconds.
 // If everything healed, the outsider could hide a node that is stuck, by winning the election itself.
 //
-// The core has a last fault meanwhile. One of its managers misses a write, so only the other can win.
+// Before that, the core gets one last fault. It makes one of the core's two managers miss a write, so that only the
+// other one can win the election.
 func (w *episodeWriter) healMajority(outsider string) {
 	isOutsider := func(node string) bool { return node == outsider }
 	core := slices.DeleteFunc(slices.Clone(w.nodes), isOutsider)

@@ -10,9 +10,11 @@ import (
 // tests' wlm.rule.sync_refresh_interval_ms of 1000, the least that this setting allows.
 const ruleDelay = 1100 * ms
 
-// write sends a request whose step has the given id. One node gets the same searches just before
-// the request and after its response. The first ones fill whatever that node caches, and the
-// reference model judges the second ones by the new state. They take 1ns, as probes do; see [episodeWriter.writeProbes].
+// write sends a request that may change the cluster state, and surrounds it with searches that would show the
+// change. id is the ID of the request's step. One node gets the same searches just before the request and after its
+// response. The searches before it fill whatever that node caches. The reference model judges the searches after it
+// by the new state, and so detects a stale cache. All these searches take 1ns, so that no node records their use of
+// resources.
 func (w *episodeWriter) write(at time.Duration, step, id, via string) {
 	reader := w.anyNode()
 	reads, delay := w.readsOf(step)

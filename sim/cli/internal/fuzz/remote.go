@@ -14,7 +14,8 @@ func (w *episodeWriter) writeRemote() {
 	g.printf("    groups: {a: {node_limit: 1}}\n    rules: {first: {group: a, indices: [logs]}}")
 }
 
-// remoteSearch is a cross-cluster search. Only one without a group meets the remote's limit.
+// remoteSearch is a cross-cluster search. The remote cluster's limit applies to it only if the search names no
+// group.
 func (w *episodeWriter) remoteSearch(at time.Duration) {
 	g := w.generator
 	fields := fmt.Sprintf("index: %q, takes: %v%s", pick(g, "far:logs", "logs,far:logs", "*:l*"), w.upTo(400*ms),

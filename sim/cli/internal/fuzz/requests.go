@@ -9,8 +9,8 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// request returns a step that changes or reads the cluster state, and the id by which an end step
-// can cancel it. Races and clusters both draw from it. Most requests change the throttle of a group.
+// request returns a step that changes or reads the cluster state, and the id by which an end step can cancel it.
+// Races and clusters both use this function. Most requests change the throttle of a group.
 func (g *generator) request(group string) (step, id string) {
 	id = g.newID()
 	switch {
@@ -50,8 +50,9 @@ func (g *generator) setMode(mode string) string {
 	return fmt.Sprintf("put_settings: {%s: %s}, transient: %t", cluster.SettingMode, mode, g.transient)
 }
 
-// putSetting sets any dynamic setting to any sample value that it accepts, so that a new setting
-// needs no new code here. No sample is so short a time that a probe could exceed it.
+// putSetting sets any dynamic setting to any sample value that it accepts, so that a new setting needs no new code
+// here. No sample value is a timeout so short that the final searches of [episodeWriter.writeProbes] could exceed
+// it.
 func (g *generator) putSetting() string {
 	keys := slices.Sorted(maps.Keys(cluster.KnownSettings()))
 	for {
@@ -100,7 +101,8 @@ func (g *generator) resourceLimits() string {
 	return fmt.Sprintf("resource_limits: {%s: %v}", pick(g, "cpu", "memory"), pick(g, 0.01, 0.1, 0.3))
 }
 
-// undo returns the request that restores what a step has left without anything to test, or "".
+// undo returns a request that reverses step, if step would leave nothing to test, for example by deleting the group
+// or disabling WLM. Otherwise it returns "".
 func (g *generator) undo(step, group string) string {
 	switch {
 	case strings.Contains(step, cluster.SettingMode):

@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// The invariants accept any failed or lingering search beside a fault. The generator knows which faults a
-// test has, so it can expect more.
+// Around a fault, the invariants accept any search that fails or lingers. The generator knows which faults a test
+// has, so it can expect more.
 
-// cancellationBound is how long a coordinator may keep the permit of a cancelled search. It waits a second
-// for silent nodes to free the contexts of a scroll.
+// cancellationBound is how long a coordinator may keep the permit of a cancelled search. The bound allows for the
+// second that the coordinator waits for silent nodes to free the contexts of a scroll.
 const cancellationBound = 2 * time.Second
 
 // expectCancellation disconnects the client of a search during a fault. That search, whose ID is "doomed", would
@@ -21,7 +21,9 @@ func (s *sparse) expectCancellation() {
 		recovered+time.Second, s.maybe(50, ", scroll: 1s"))
 	f := pick(s.generator, s.faults...)
 	at := f.start + s.upTo(min(f.length, pick(s.generator, time.Second, f.length)))
-	if crash, found := s.firstCoordinatorCrash(); found { // The crash is rarer, so it is left to end the search.
+	// If the coordinator crashes, disconnect the client only afterwards, so that the crash ends the search. Tests
+	// with such a crash are rarer than tests with a disconnect.
+	if crash, found := s.firstCoordinatorCrash(); found {
 		at = max(at, crash.start+ms)
 	}
 	s.step(at, "end: doomed")
@@ -30,7 +32,9 @@ func (s *sparse) expectCancellation() {
 		isSilent := f.node != "c1" && f.action == s.pause(f.node).action
 		return f.start <= released && f.effect >= slows && !isSilent
 	}
-	if !s.openSearchDetection && !slices.ContainsFunc(s.faults, slowsDown) { // OpenSearch waits even for a silent node.
+	// Under OpenSearch's failure detection, the coordinator waits even for a silent node, so no release is
+	// expected.
+	if !s.openSearchDetection && !slices.ContainsFunc(s.faults, slowsDown) {
 		s.step(released, "expect: permits.c1.watched.held == 0")
 	}
 	if deadline, certain := s.shardDeadline(recovered); certain {
@@ -43,9 +47,10 @@ func (s *sparse) expectCancellation() {
 	}
 }
 
-// shardDeadline returns when the data nodes must show that they have ended the shard of the cancelled search.
-// That is not always certain. A data node that restarts loses its counters. And a coordinator that takes a
-// data node for dead stops sending the cancellation, so that only its own crash ends the shard.
+// shardDeadline returns the time by which the data nodes' statistics must show that the cancelled search has ended
+// on its shard. certain is false if no such time can be promised, which has two causes. A data node that restarts
+// loses its counters. And a coordinator that considers a data node dead stops sending it the cancellation, so that
+// the search ends there only if the coordinator itself crashes.
 func (s *sparse) shardDeadline(recovered time.Duration) (deadline time.Duration, certain bool) {
 	crash, found := s.firstCoordinatorCrash()
 	if !found {

@@ -8,14 +8,16 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/probe"
 )
 
-// sparseFault is a fault of a sparse cluster. All are drawn first, so that requests can be placed around them.
+// sparseFault is a fault of a sparse cluster. All faults of a test are generated before its requests, so that
+// requests can be placed around them.
 type sparseFault struct {
 	node, action  string
 	start, length time.Duration
 	effect        faultEffect
 }
 
-// faultEffect is what the expectations of a test must allow for. The values are ordered by severity.
+// faultEffect is the worst that a fault can cause, which the test's expectations must allow for. The values are
+// ordered by severity.
 type faultEffect int
 
 const (
@@ -29,7 +31,8 @@ const (
 const sparseStart = time.Second
 
 // longestFault outlasts all [timeScales] but [wlm.SharedTTL], the five minutes after which an owner checks whether
-// a shared permit is still in use. It is no longer because even an idle cluster costs CPU time.
+// a shared permit is still in use. Faults are not made longer than this, because even an idle cluster costs CPU
+// time.
 const longestFault = 80 * time.Second
 
 // drawFaults repeats each fault a little more than one time scale later. A timeout that began in the first
@@ -37,7 +40,9 @@ const longestFault = 80 * time.Second
 func (s *sparse) drawFaults() {
 	kinds := subset(s.generator, s.partitionNode, s.partitionNode, s.partitionNode, s.partitionPair,
 		s.slowLink, s.pause, s.crash, s.slowNode)
-	if s.chance(10) || (s.scale > longestFault && s.chance(45)) { // After a removal, no permit is left to grow old.
+	// Sometimes use only partitions that remove no node from the cluster, especially at the time scale of the
+	// permits' TTL. A removal would clean up the permits before they could reach their TTL.
+	if s.chance(10) || (s.scale > longestFault && s.chance(45)) {
 		kinds = []func(string) sparseFault{s.partitionPair}
 	}
 	favorite := s.data[0]
@@ -61,8 +66,8 @@ func (s *sparse) partitionNode(node string) sparseFault {
 	return sparseFault{node: node, action: action, effect: isolates}
 }
 
-// partitionPair separates the coordinating-only node c1 from one data node. That loses messages without a node's
-// removal from the cluster, which would clean up after them.
+// partitionPair separates the coordinating-only node c1 from one data node. Messages are lost, but neither node is
+// removed from the cluster. A removal would clean up whatever the lost messages have left behind.
 func (s *sparse) partitionPair(string) sparseFault {
 	return sparseFault{node: "c1", action: "link: [c1, " + pick(s.generator, s.data...) + "], loss: 1", effect: separates}
 }
@@ -80,8 +85,8 @@ func (s *sparse) crash(node string) sparseFault {
 	return sparseFault{node: node, action: "crash: " + node, effect: restarts}
 }
 
-// slowNode disturbs one part of a node. A delay that begins late outlasts its fault, so it is kept well
-// below the time that the checks allow for recovery.
+// slowNode disturbs one part of a node. A delay that begins near the end of the fault continues after it. Each
+// delay is therefore kept well below the time that the checks allow for recovery.
 func (s *sparse) slowNode(node string) sparseFault {
 	if s.chance(20) {
 		return sparseFault{node: node, action: "fail: disk, node: " + node, effect: restarts}

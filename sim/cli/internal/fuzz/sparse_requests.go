@@ -28,14 +28,15 @@ func (s *sparse) mayDisconnect(r inFlight) {
 	}
 }
 
-// longSearch keeps a search in flight. One that waits for its shards ends when their connection is lost,
-// so half of them wait on their coordinator instead. The node itself cancels those of group hasty.
+// longSearch sends a search that is still in flight when the fault begins. A search that waits for its shards ends
+// as soon as the connection to them is lost, so half of the searches are delayed on their coordinator instead. Some
+// searches use group "hasty", whose setting makes the node itself cancel them.
 func (s *sparse) longSearch(f sparseFault, fields string) {
 	r := s.newInFlight(f)
 	switch {
 	case s.chance(50):
 		s.step(r.at, "delay: %s, node: %s, only: %s, by: %v, for: %[4]v", probe.Merge, r.via, r.id, r.length)
-	case fields == nextPage: // A page has the service time of its scroll.
+	case fields == nextPage: // A page cannot set its own service time, so delay it on the data nodes.
 		s.step(r.at, "delay: %s, node: all, only: %s, by: %v, for: %[3]v", probe.ContextUsed, r.id, r.length)
 	default:
 		fields += fmt.Sprintf(", takes: %v", r.length)
@@ -51,11 +52,12 @@ func (s *sparse) compoundSearch(f sparseFault) {
 	s.longSearch(f, pick(s.generator, "index: logs, searches: 2", "index: logs, lookups: [other]", `index: "*"`))
 }
 
-// keepAlive is bounded because the run waits out the longest one at its end.
+// keepAlive returns a random keep-alive for a scroll or point in time. It is at most recoveryPeriod, because the
+// run waits at its end until the last keep-alive has expired.
 func (s *sparse) keepAlive() time.Duration { return min(sparseStart+s.duration(), recoveryPeriod) }
 
-// openContexts opens a scroll and two points in time while nothing can prevent it. Only the point in time
-// "kept" is sure to outlast the faults.
+// openContexts opens a scroll and two points in time before the first fault. Only the point in time "kept" is sure
+// to outlast the faults.
 func (s *sparse) openContexts() {
 	s.step(0, "search: scrolled, index: logs, scroll: %v, size: 1, takes: 1ms", s.keepAlive())
 	s.step(0, "open_pit: point, index: logs, keep_alive: %v", s.keepAlive())
@@ -81,8 +83,9 @@ func (s *sparse) contextRequest(f sparseFault) {
 	}
 }
 
-// pendingWrite returns a write that waits on the leader or for a lagging node when the fault begins, or
-// else one that is sent into the fault.
+// pendingWrite chooses the ID, node and time of a write, which the caller then sends. Some writes are sent during
+// the fault. The others are sent before it, and pendingWrite adds a delay so that they are still waiting when the
+// fault begins, either on the leader or for a lagging node.
 func (s *sparse) pendingWrite(f sparseFault) inFlight {
 	r := s.newInFlight(f)
 	if s.chance(40) {
@@ -90,7 +93,8 @@ func (s *sparse) pendingWrite(f sparseFault) inFlight {
 		return r
 	}
 	end := r.at + r.length
-	// A node that lags for minutes would excuse too much.
+	// Begin at most 10 s before the fault. If a node lagged for minutes, the checks would accept too many errors
+	// because of the lag.
 	r.at = max(r.at, f.start-s.upTo(10*time.Second))
 	if s.chance(60) {
 		s.hold(stepHold{probe.ApplierPublished, s.anyNode(), r.at, end})
@@ -102,7 +106,8 @@ func (s *sparse) pendingWrite(f sparseFault) inFlight {
 	return r
 }
 
-// hold writes h, unless that would be an impossible step because its node is down or held there already.
+// hold writes a step that blocks a node at a named step, as h describes. It writes nothing if the node may be down
+// at that time, or is already blocked at the same named step, because the step would then be impossible.
 func (s *sparse) hold(h stepHold) {
 	stopsNode := func(f sparseFault) bool {
 		return f.effect == restarts && f.node == h.node && f.start <= h.from && h.from <= f.start+f.length+quietPeriod

@@ -9,12 +9,14 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/probe"
 )
 
-// isStaggered reports whether a seed's ordinary cluster is a staggered one. Like [combinesRoles], it draws nothing.
+// isStaggered reports whether a seed's ordinary cluster is a staggered one. Like [combinesRoles], it uses no random
+// number, so that the tests of the other seeds do not depend on it.
 func isStaggered(seed uint64) bool { return seed%4000/1000 == 1 && seed%10 != 0 }
 
-// writeStaggeredCluster writes a cluster that tests the limits of the checks' excuses. Its load runs from time 0 until
-// after the faults. Its latency can be near that at which owners time out, and its cluster states can take longer than
-// the checks allow for a join. Since any request may fail, the test has no expectations.
+// writeStaggeredCluster writes a cluster that looks for false alarms: its conditions are at the edge of what the
+// checks accept as the cause of an error. The load runs from time 0 until after the faults. The latency can be
+// nearly high enough for requests for shared permits to time out. Applying a cluster state can take longer than the
+// checks allow for a node to join. Since any request may fail, the test has no expectations.
 func (g *generator) writeStaggeredCluster() {
 	g.combined = g.chance(50)
 	t := &episodeWriter{generator: g, managers: []string{"m1", "m2", "m3"}, data: []string{"d1", "d2"}}

@@ -1,7 +1,7 @@
 package fuzz
 
-// theme is the situation that a race is built around. Each takes several choices to
-// coincide, which independent choices would leave out of many one-minute runs.
+// theme is the situation that a race is built around. Each situation needs several random choices to coincide. If
+// those choices were made independently, many one-minute runs of the fuzzer would never produce it.
 type theme int
 
 const (
@@ -14,9 +14,9 @@ const (
 	contexts                 // scroll pages and point-in-time searches
 )
 
-// setTheme cycles through the themes every 38 seeds, and through each contention with each kind of limit every
-// 152. A round has 19 races. That is prime, so that a run of every Nth seed (--shard) sees all of them, for most
-// N. Clusters have no theme.
+// setTheme chooses the theme of a race from its seed. Clusters have no theme. The themes repeat every 38 seeds,
+// which is 19 races. Every combination of a [contention] and a [limitKind] occurs once in 152 seeds. 19 is prime,
+// so a run of every Nth seed (--shard) still sees all themes, for most N.
 func (g *generator) setTheme(seed uint64) {
 	if seed%2 == 0 {
 		return
