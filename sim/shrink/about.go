@@ -16,7 +16,8 @@ const (
 	holdsWithoutFaults = "The expectation holds without the faults."
 )
 
-// These patterns spell out the sentences of a shrink, because a user's own sentence can count seeds too.
+// These patterns match the sentences that the shrinker writes, word for word. A looser pattern could also match a
+// user's own sentence that counts seeds.
 const (
 	othersPattern = `(?:, and \d+ in another way)?`
 	faultPattern  = `; [\w ]+ without steps\.[^;]+? \(\w+\)(?:, which can be chance)?` + othersPattern
@@ -27,15 +28,16 @@ const (
 	controlPattern = profilePattern + `|` + seedPattern + `|` + holdsWithoutFaults + `|` + noControl
 )
 
-// earlierFindings matches the counts and the control that an earlier shrink has added to the about of a file.
-// It captures a warning between them, which still holds.
+// earlierFindings matches the sentences that an earlier shrink has added to a file's "about": how many seeds fail,
+// and which [control] passes. If the warning uncheckedRemovals stands between them, the pattern captures it, so
+// that the caller can keep it.
 var earlierFindings = regexp.MustCompile(` ?` + countsPattern + `( ` + uncheckedRemovals + `)?(?: (?:` + controlPattern + `))?`)
 
-// describeFaults says how many seeds fail a file, and how many without each of its faults. It returns "" if
-// there was no time for any.
+// describeFaults returns a sentence that says how many seeds fail a file, and how many fail without each of its
+// faults. It returns "" if no seed has reached a verdict, for example because the time was up.
 //
-// Unless slippageRuledOut, the file may fail for another reason than the original (see [cure]), so the text calls
-// no fault unnecessary.
+// If slippageRuledOut is false, the file may fail for another reason than the original did (see [cure]). The
+// sentence then does not claim that any fault is unnecessary.
 func describeFaults(t *trials, f *scenario.File, slippageRuledOut bool) string {
 	with := t.rate(f)
 	faults, _ := partsOf(f)

@@ -8,9 +8,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/delaynote"
 )
 
-// shortenSchedule tries the failure's schedule without its later entries, and without each
-// single one. It reports whether that led to a failing schedule with fewer thread switches.
-// An entry is one thread's consecutive steps, such as "first×3".
+// shortenSchedule tries two shorter schedules for each entry of the failing schedule: one that ends before the
+// entry, and one that lacks only that entry. It reports whether that led to a failing schedule with fewer thread
+// switches. An entry is one thread's consecutive steps, such as "first×3".
 func (s *shrinker) shortenSchedule() (shorter bool) {
 	for i := 0; s.ctx.Err() == nil; i++ {
 		entries := strings.Fields(s.Failure.Schedule.String())
@@ -41,8 +41,9 @@ func (s *shrinker) trySchedule(entries []string, limit int) bool {
 		return false
 	}
 
-	// Without the steps that deliver a request, an election can make it time out. That may fail the same
-	// expectation, but would go on failing once the original cause is fixed.
+	// Reject a shorter schedule that delays a request if the original did not. Without the steps that deliver a
+	// request, an election can make the request time out. That may fail the same expectation, but the schedule
+	// would go on failing after the original bug is fixed.
 	_, delaysRequest := delaynote.Of(r)
 	if delaysRequest && !s.Failure.delaysRequest {
 		return false
