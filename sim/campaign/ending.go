@@ -14,7 +14,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// ending is how a process ended.
+// ending describes how a worker process ended. The field how is the error from starting it or waiting for it.
 type ending struct {
 	how     error
 	timeout *timeout     // nil if it ended in time
@@ -32,8 +32,8 @@ func (e *ending) tooSlow() bool {
 	return e.timeout != nil && (e.timeout.advancing || busy.Match(e.noise.Bytes()))
 }
 
-// check says what it means that the process ended without a result: a panic of a node
-// is a failure, everything else leaves it open.
+// check returns the check that reports a process that ended without a result. A panic in a node is a failure. Any
+// other cause, such as a timeout or a lack of memory, is inconclusive.
 func (e *ending) check() check.Result {
 	c := check.Result{Name: ProcessCheck, Verdict: check.Inconclusive}
 	text := e.noise.String()
@@ -54,7 +54,8 @@ func (e *ending) check() check.Result {
 	return c
 }
 
-// refusal returns the error with which the command refused to begin; "": it did not.
+// refusal returns the worker's error message if it has rejected its file or arguments as invalid. Otherwise it
+// returns "".
 func (e *ending) refusal() string {
 	text := e.noise.String()
 	failed, ok := errors.AsType[*exec.ExitError](e.how)
@@ -73,7 +74,7 @@ func errorIn(stderr string) string {
 	return stderr
 }
 
-// usageCode is the exit code of the command for bad usage. That of a panic is the same.
+// usageCode is the exit code of the command for bad usage. A Go program that panics exits with the same code.
 const usageCode = 2
 
 // RefusedError says why a file or a schedule cannot be run or explored.
@@ -86,8 +87,8 @@ func (e *RefusedError) Error() string {
 	return e.Path + ": " + e.Why
 }
 
-// panicked returns why the Go runtime ended the process, and its words from there on;
-// "": it did not.
+// panicked looks for a panic or a fatal error of the Go runtime in a worker's standard error. why is the message,
+// and dump is all the text after that line. Both are "" if there is none.
 func panicked(text string) (why, dump string) {
 	for _, begins := range []string{"panic: ", "fatal error: "} {
 		at := strings.Index("\n"+text, "\n"+begins)
@@ -100,16 +101,16 @@ func panicked(text string) (why, dump string) {
 	return "", ""
 }
 
-// Bounds on what a result shows of the goroutines; the folder of the run has all.
+// These constants limit how much of a goroutine dump a result shows. The run's [NoiseFile] has the whole dump.
 const (
 	shownLines      = 40
 	shownGoroutines = 8
 	goroutineLines  = 12
 )
 
-// blocked returns those of all goroutines that keep the simulated clock from moving on:
-// the ones on it that do not wait for it or for one another. If there is none, what hangs
-// is not simulated, and the first ones are shown.
+// blocked returns the stacks in a goroutine dump that keep the simulated clock from advancing. They belong to the
+// goroutines in a synctest bubble that are not durably blocked. If there are none, the hang is outside the
+// simulation, and blocked returns the first stacks of the dump instead.
 func blocked(dump string) string {
 	all := strings.Split(strings.TrimSpace(dump), "\n\n")
 	shown := slices.DeleteFunc(slices.Clone(all), func(goroutine string) bool {

@@ -10,9 +10,10 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// process has the public command do a batch, and hands over each result when it is
-// done, until that is told to be enough. At the limit, or when ctx ends, the process is asked for
-// what it has found so far. At the limit, one that does not respond prints its goroutines.
+// process runs a batch in a worker process, and returns how that process ended. It calls take with each result as
+// it arrives, and kills the worker if take returns false. When [Config.Limit] expires or ctx ends, the worker is
+// asked for what it has found so far. After a timeout, a worker that does not respond is made to print its
+// goroutines.
 func (c *campaign) process(
 	ctx context.Context, b batch, out, journal string, take func(*result.Result) (more bool),
 ) *ending {
@@ -73,7 +74,8 @@ func (s *supervisor) handleProgress(update progresstext.Update) {
 	}
 
 	advanced := update.Report != nil && s.tracker.Add(*update.Report, time.Now())
-	// After the planned end the limit stays, because the clock of a run that never settles advances too.
+	// Extend the limit only until the run's steps and loads have ended, after which PlannedEnd is 0. The clock of a
+	// run that never settles advances too, so such a run would otherwise never time out.
 	if advanced && update.Report.PlannedEnd > 0 && s.campaign.ExtendLimit {
 		s.stop.allow(s.campaign.Limit)
 	}
@@ -90,7 +92,9 @@ func (s *supervisor) handleResult(r *result.Result) {
 
 	timedOut := s.end.timeout != nil
 	if timedOut && s.batch.explores() {
-		// The worker may have finished before the signal reached it. Its result must still yield to a retry.
+		// Mark the result as incomplete even if the worker finished just before the signal reached it. The result
+		// gets an inconclusive check for the timeout. If it counted as finished, "wlmsim merge" would report a
+		// conflict with a later retry that passes.
 		r.Incomplete = true
 		r.Add(result.Check{Result: check.Result{
 			Name:    ProcessCheck,
@@ -99,7 +103,7 @@ func (s *supervisor) handleResult(r *result.Result) {
 		}})
 	}
 
-	// A run can finish just after its timeout. Its process is then stopping, and starts no other.
+	// A run can finish just after its timeout. Its process is then already stopping, and starts no further run.
 	if more := s.take(r); !more || timedOut {
 		s.end.dismissed = true
 		s.stop.dismiss()

@@ -21,12 +21,13 @@ func (c *campaign) alone(ctx context.Context, b batch, out, journal string) (r *
 	return r, end
 }
 
-// again repeats a run or an exploration whose process ended without a whole result. What
-// ended it counts, whether it happens again or not. If ctx ends, the result is what a run has found
-// until then, or nil.
+// again retries a run or an exploration whose process ended without a complete result. The crash or timeout is
+// reported in the result even if the retry succeeds. If ctx ends, the result is what the run has found until then,
+// or nil.
 //
-// A run that was too slow is not repeated, since it would only use up its time once more. Nor is one
-// that had failed by then. An exploration that had failed is repeated only to find the schedule of a panic.
+// A run that was merely too slow is not retried, since it would only time out again. Nor is a run in which a check
+// had already failed. An exploration in which a check had failed is retried only after a panic, to find the
+// schedule that causes the panic.
 func (c *campaign) again(ctx context.Context, b batch, out string, end *ending) (*result.Result, error) {
 	if ctx.Err() != nil && (end.timeout == nil || end.partial == nil) {
 		return end.partial, nil
@@ -72,7 +73,7 @@ func (c *campaign) again(ctx context.Context, b batch, out string, end *ending) 
 		}
 	} else {
 		r = cmp.Or(second.partial, end.partial, b.blank(b.first))
-		// The worker has said that it was stopped, but only this process knows why.
+		// Drop the worker's own check, which says only that it was stopped. The check that is added below says why.
 		r.Checks = slices.DeleteFunc(r.Checks, func(c result.Check) bool { return c.Name == ProcessCheck })
 		if second.timeout != nil {
 			r.Incomplete = true
@@ -81,7 +82,7 @@ func (c *campaign) again(ctx context.Context, b batch, out string, end *ending) 
 
 		if found.Verdict != check.Failed {
 			found.Result = second.check()
-			if second != end { // The check quotes only the beginning of what the retry wrote.
+			if second != end { // Save all of the retry's standard error, since the check quotes only its beginning.
 				noise += "\nretried in isolation:\n" + second.noise.String()
 			}
 		}

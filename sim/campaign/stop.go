@@ -10,8 +10,8 @@ import (
 // killed.
 const grace = 5 * time.Second
 
-// stopper ends a worker without losing what it can still tell. SIGTERM asks for its findings, SIGQUIT
-// for its goroutines, and SIGKILL ends it. The worker has [grace] to respond to each.
+// stopper ends a worker in stages, so that the worker can still report what it knows. SIGTERM asks for its
+// findings, SIGQUIT for its goroutines, and SIGKILL ends it. The worker has [grace] to respond to each.
 type stopper struct {
 	process *os.Process
 	// deadline fires at the time limit of the current run or, after a signal, at the end of its grace.
@@ -30,7 +30,8 @@ func (s *stopper) allow(limit time.Duration) {
 	}
 }
 
-// interrupt asks for the worker's findings, unless it has been asked already. Nobody wants its goroutines.
+// interrupt asks for the worker's findings, unless it has been asked already. If it does not respond, it is killed
+// without a goroutine dump, which nobody needs after an interrupt.
 func (s *stopper) interrupt() {
 	if !s.isStopping() {
 		s.send(syscall.SIGTERM)
@@ -38,8 +39,9 @@ func (s *stopper) interrupt() {
 	s.next = syscall.SIGKILL
 }
 
-// timeOut asks for the worker's findings, and later for its goroutines. A worker that can have no findings
-// is asked only for its goroutines, which SIGTERM would lose if it came before the worker's handler.
+// timeOut asks for the worker's findings, and later for its goroutines. A worker that cannot have findings yet is
+// asked only for its goroutines. It may not have installed its signal handler, in which case SIGTERM would end it
+// without a dump.
 func (s *stopper) timeOut(mayHaveFindings bool) {
 	if !mayHaveFindings {
 		s.send(syscall.SIGQUIT)

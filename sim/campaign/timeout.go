@@ -10,7 +10,8 @@ import (
 
 // timeout describes a run or an exploration at the moment when its time was up.
 type timeout struct {
-	// after is the real time that it had. That exceeds [Config.Limit] if the limit was extended.
+	// after is the real time for which it was allowed to run. That exceeds [Config.Limit] if the limit was
+	// extended.
 	after time.Duration
 	// reached is its latest progress. It is zero for an exploration, and for a run that was still starting.
 	reached   progresstext.Report
@@ -22,7 +23,8 @@ func (c *Config) timeoutOf(tracker *progresstext.Tracker, now time.Time) *timeou
 	t := &timeout{after: c.Limit, reached: tracker.Latest(), advancing: tracker.Advancing(now)}
 	if c.ExtendLimit && t.reached.At > 0 {
 		t.after = max(t.after, tracker.Elapsed(now).Truncate(time.Second))
-		// Before the planned end, only a clock that stands still lets an extended limit expire.
+		// Until the steps and loads have ended, an extended limit expires only if the clock stands still. So a run
+		// that timed out before then was not advancing.
 		t.advancing = t.advancing && t.reached.PlannedEnd == 0
 	}
 	return t
@@ -64,7 +66,8 @@ func (t *timeout) message(dump string) string {
 func (t *timeout) suggestion() scenario.Duration {
 	needed := t.after + t.reached.Left
 	if r := t.reached; r.Left == 0 && r.PlannedEnd > 0 {
-		// A single report gives no speed, so the start-up counts as if it had advanced the clock.
+		// A single progress report gives no estimate of the time left. Extrapolate from all the real time so far
+		// instead, although that includes the start-up.
 		needed = t.after * (r.PlannedEnd / r.At)
 	}
 	return scenario.Duration((2 * needed).Truncate(time.Minute) + time.Minute)

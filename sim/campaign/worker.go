@@ -32,10 +32,13 @@ func (c *Config) workerCommand(b batch, out, journal string) *exec.Cmd {
 	}
 
 	worker := c.Start(args...)
-	worker.Env = append([]string{workerMemory}, worker.Environ()...) // of which the last counts
+	// Put the default memory limit first. The last value of a variable wins, so the user's own GOMEMLIMIT overrides
+	// it.
+	worker.Env = append([]string{workerMemory}, worker.Environ()...)
 	worker.Env = append(worker.Env, "GOGC=800", fmt.Sprintf("GOMAXPROCS=%d", max(1, b.Processors)))
 	if journal != "" {
-		worker.Env = append(worker.Env, "GOMAXPROCS=1") // so that one schedule is under way
+		// Execute one schedule at a time, so that the journal holds the schedule that crashes the worker.
+		worker.Env = append(worker.Env, "GOMAXPROCS=1")
 	}
 	return worker
 }
@@ -55,7 +58,7 @@ func startWorker(worker *exec.Cmd, path string) (<-chan *outputLine, error) {
 	go func() {
 		defer close(lines)
 		if err := readLines(stdout, path, lines); !errors.Is(err, io.EOF) {
-			_ = worker.Process.Kill() // It writes something else. Wait reports how it has ended.
+			_ = worker.Process.Kill() // Its output is not the expected JSON. Wait reports how it has ended.
 		}
 	}()
 	return lines, nil
@@ -70,7 +73,7 @@ func readLines(stdout io.Reader, path string, lines chan<- *outputLine) error {
 			return err
 		}
 
-		// JSON has replaced the bytes of a name that are not UTF-8.
+		// Restore the file's path. If it is not valid UTF-8, the JSON encoding has replaced some of its bytes.
 		line.File = path
 		if line.Failure != nil {
 			line.Failure.File = path
