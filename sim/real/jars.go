@@ -10,7 +10,8 @@ import (
 	"strings"
 )
 
-// needed are the jars without which no node starts. The others come with them.
+// needed lists the jars that [Open] looks for, because no node starts without them. If they are present, the other
+// jars are assumed to be present too.
 var needed = []struct{ name, pattern string }{
 	{"opensearch", "opensearch-[0-9]*.jar"},
 	{"lucene-core", "lucene-core-*.jar"},
@@ -18,7 +19,7 @@ var needed = []struct{ name, pattern string }{
 	{"transport-netty4-client", "transport-netty4-*.jar"},
 }
 
-// Build is an OpenSearch in a folder.
+// Build describes the OpenSearch jars in a directory: a release, or a build from source.
 type Build struct {
 	Version string // such as 3.9.0
 	// Throttles reports whether its workload groups can have a node_limit.
@@ -76,8 +77,8 @@ func Open(dir string) (*Build, error) {
 	return b, nil
 }
 
-// hasClassWith reports whether a jar has a class with a path prefix that contains a text, such
-// as the name of a field that it parses.
+// hasClassWith reports whether a jar has a class whose path starts with prefix and whose bytes contain text. The
+// text can be the name of a method, or of a field that the class parses.
 func hasClassWith(jar, prefix, text string) (bool, error) {
 	r, err := zip.OpenReader(jar)
 	if err != nil {

@@ -30,8 +30,9 @@ var jdkFolders = []string{
 // ErrNoJDK is the error of [Start] if there is no JDK that is new enough.
 var ErrNoJDK = errors.New("no JDK")
 
-// FindJDK returns the folder of a JDK that is new enough: that of JAVA_HOME, of the
-// javac in the path, or the newest of jdkFolders.
+// FindJDK returns the directory of a JDK that is new enough for OpenSearch. It tries JAVA_HOME first, then the JDK
+// of the javac in PATH, and then the usual installation directories, newest version first. If none has such a JDK,
+// the error wraps [ErrNoJDK].
 func FindJDK() (string, error) {
 	var homes []string
 	if home := os.Getenv("JAVA_HOME"); home != "" {

@@ -48,7 +48,7 @@ func (o *output) add(line string) {
 		o.ready <- urls
 		return
 	}
-	if strings.HasPrefix(line, "\t") { // a stack trace would push out the message above it
+	if strings.HasPrefix(line, "\t") { // Skip stack traces, which would push their message out of o.last.
 		return
 	}
 	if len(line) > maxLine {

@@ -28,8 +28,7 @@ type Config struct {
 	Dir string
 	// Nodes is the number of nodes m1 and so on, which can become the manager. 0 means 1.
 	Nodes int
-	// Data is the number of nodes d1 and so on, which only hold data. 0 means that the
-	// others hold it.
+	// Data is the number of nodes d1 and so on, which only hold data. 0 means that the manager nodes hold the data.
 	Data int
 	// Settings are added to those of each node, such as thread_pool.search.size.
 	Settings map[string]string
@@ -37,10 +36,10 @@ type Config struct {
 
 // Cluster is a running cluster of real nodes.
 type Cluster struct {
-	URLs []string // of the nodes, such as http://127.0.0.1:9200
+	URLs []string // the base URL of each node, such as http://127.0.0.1:9200
 
 	process *exec.Cmd
-	input   io.Closer // its end ends the process
+	input   io.Closer // the process's standard input; closing it makes the process exit
 	output  *output
 	exited  chan struct{} // closed when the process has ended
 	folder  string

@@ -20,13 +20,14 @@ type Exchange struct {
 	Path   string `json:"path"` // with the query
 	Body   string `json:"body,omitempty"`
 	Status int    `json:"status"`
-	Type   string `json:"type"`   // of the content
+	Type   string `json:"type"`   // the response's Content-Type
 	Answer any    `json:"answer"` // decoded if it is JSON, else text
 	// Counted is by how much the request increased the counters of workload management,
 	// added up over all groups and nodes.
 	Counted map[string]int `json:"counted,omitempty"`
-	// Documents marks a request about documents. Its counters are not compared, since documents
-	// have no effect on them in the simulator, and of errors only the status and the type.
+	// Documents marks a request about documents. [Compare] is less strict with such a request. It ignores the
+	// counters, since documents have no effect on them in the simulator. Of an error, it compares only the status
+	// and the type.
 	Documents bool `json:"documents,omitempty"`
 }
 
@@ -66,9 +67,9 @@ func Write(to io.Writer, list []Exchange) error {
 // LateCounts is long enough for a real node to count what it has answered.
 const LateCounts = 300 * time.Millisecond
 
-// Play sends the requests of a list to a node, one after the other, and returns them with
-// that node's answers. A real node may count a search after it has answered it: Play waits
-// up to a limit for the counts that the list has.
+// Play sends the requests of a list to a node, one after the other, and returns them with that node's responses. A
+// real node may update its counters only after it has responded. So after each request, Play waits for at most
+// limit until the counters have grown by the request's Counted in the list.
 func Play(ctx context.Context, url string, list []Exchange, limit time.Duration) ([]Exchange, error) {
 	played := make([]Exchange, len(list))
 	before, err := counters(ctx, url)
@@ -156,9 +157,9 @@ func send(ctx context.Context, url, method, path, body string) (Exchange, error)
 	return x, nil
 }
 
-// counters returns the totals of workload management over all groups and nodes, once no
-// search is running and they have stopped changing: OpenSearch may answer a search before
-// it has counted it.
+// counters returns the counters of _wlm/stats, summed over all groups and nodes. It first waits until no search is
+// running and the counters have stopped changing, because OpenSearch may respond to a search before it has counted
+// it.
 func counters(ctx context.Context, url string) (map[string]int, error) {
 	last, same := map[string]int{}, 0
 	for same < 3 {
@@ -181,7 +182,7 @@ func counters(ctx context.Context, url string) (map[string]int, error) {
 	return last, nil
 }
 
-// addTotals adds each counter in an answer to the sum of its name.
+// addTotals finds every number in a decoded response whose key starts with "total_", and adds it to sums[key].
 func addTotals(sums map[string]int, answer any) {
 	object, _ := answer.(map[string]any)
 	for key, value := range object {

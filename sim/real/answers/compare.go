@@ -13,8 +13,8 @@ import (
 // Difference is one way in which the simulator answers a request differently.
 type Difference struct {
 	Request         string
-	Where           string // status, type, counted, or a path in the answer such as error.reason
-	Real, Simulated string // short
+	Where           string // status, type, or a path such as answer.error.reason or counted.total_rejections
+	Real, Simulated string // the two values as JSON, cut off after 300 bytes
 }
 
 func (d Difference) String() string {
@@ -30,7 +30,7 @@ func Compare(real, simulated []Exchange) []Difference {
 		add := func(where string, a, b any) {
 			found = append(found, Difference{r.String(), where, short(a), short(b)})
 		}
-		if r.Status != s.Status { // then all is different
+		if r.Status != s.Status { // With another status the rest differs too, so report only the status.
 			add("status", []any{r.Status, r.Answer}, []any{s.Status, s.Answer})
 			continue
 		}
@@ -51,7 +51,7 @@ func Compare(real, simulated []Exchange) []Difference {
 	return found
 }
 
-// gist returns an answer in which each error is only its type.
+// gist replaces each error within a decoded response by the error's type. It modifies v, and returns it.
 func gist(v any) any {
 	switch v := v.(type) {
 	case map[string]any:
@@ -69,7 +69,8 @@ func gist(v any) any {
 	return v
 }
 
-// typeOf returns the type of an error. Those of OpenSearch's two parsers count as one.
+// typeOf returns the type of an error. OpenSearch has two types for a parse error, x_content_parse_exception and
+// parsing_exception, and typeOf returns the second for both.
 func typeOf(err any) string {
 	fields, _ := err.(map[string]any)
 	return strings.Replace(fmt.Sprint(fields["type"]), "x_content_parse", "parsing", 1)
@@ -112,7 +113,7 @@ func fieldOf(fields map[string]any, key string) any {
 	return absent
 }
 
-// What differs between any two runs of one server.
+// These patterns match the parts of a response that differ even between two runs of the same server.
 var (
 	varying = regexp.MustCompile(`^(took|.*_in_(millis|nanos|bytes)|.*_millis|.*_time|timestamp|` +
 		`id|version|term|total_.*|create_weight|fetch|query|current_usage|completed)$`)
@@ -126,8 +127,8 @@ var (
 	spaces  = regexp.MustCompile(` +`)
 )
 
-// normal returns an answer without what differs between any two runs. key is the name of
-// the field that has it.
+// normal returns a copy of a decoded response in which placeholders replace the values that differ from run to run,
+// such as IDs and times. key is the name of the field that holds v, or "" for the whole response.
 func normal(key string, v any) any {
 	switch v := v.(type) {
 	case map[string]any:
@@ -146,12 +147,13 @@ func normal(key string, v any) any {
 		if varying.MatchString(key) {
 			return "a number"
 		}
-		if f, err := v.Float64(); err == nil && strings.HasSuffix(key, "_score") { // Lucene rounds at other places
+		// Compare scores to four decimals only, because Lucene rounds differently from the simulator.
+		if f, err := v.Float64(); err == nil && strings.HasSuffix(key, "_score") {
 			return fmt.Sprintf("%.4f", f)
 		}
 		return v.String()
 	case string:
-		if key == "" { // a table
+		if key == "" { // The whole response is text, such as a _cat table.
 			v = spaces.ReplaceAllString(numbers.ReplaceAllString(v, "N"), " ")
 		}
 		if strings.HasSuffix(key, "_USAGE") || key == "TOTAL_COMPLETIONS" {
@@ -164,7 +166,8 @@ func normal(key string, v any) any {
 	return v
 }
 
-// sorted sorts a list such as "allowed: [GET, POST]", which OpenSearch does not.
+// sorted sorts the words of a list such as "allowed: [GET, POST]", because OpenSearch lists the methods in no fixed
+// order.
 func sorted(list string) string {
 	words := strings.FieldsFunc(list, func(r rune) bool { return strings.ContainsRune("[], ", r) })
 	slices.Sort(words)

@@ -5,9 +5,8 @@ import (
 	"strings"
 )
 
-// Known are the differences that testdata/known.txt lists with a reason. Each is a request,
-// whose answer may differ in everything, or the path of a field that may differ in all
-// answers.
+// Known are the differences that testdata/known.txt lists with a reason. Each entry is either a request, whose
+// whole response may differ, or the path of a field that may differ in every response.
 type Known []string
 
 // ReadKnown parses known differences in the format of testdata/known.txt: one per line, apart from
@@ -28,7 +27,8 @@ func covers(k string, d Difference) bool {
 	return k == d.Request || strings.Contains("."+d.Where+".", "."+k+".")
 }
 
-// Check returns the differences that are not known, and what is known and differs no more.
+// Check compares the differences that were found with the known ones. unknown has the differences that no entry
+// explains. gone has the entries that no longer match any difference.
 func (known Known) Check(found []Difference) (unknown []Difference, gone []string) {
 	for _, d := range found {
 		if !slices.ContainsFunc(known, func(k string) bool { return covers(k, d) }) {
