@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/internal/searchname"
 )
 
 // responses returns the statuses of each search of a step, in the order in which its repetitions were sent. A
@@ -28,7 +29,7 @@ func (p *pair) responses(r storedResult, events []history.Event) map[string][]in
 			// The history calls a repetition "b#2" if it is sent while search "b" is in flight. That need not be so in
 			// both runs.
 			name := e.Search
-			if stem, isNumbered := strings.CutSuffix(withoutNumber(name), "#"); isNumbered && statuses[stem] != nil {
+			if stem, isNumbered := searchname.CutNumber(name, searchname.ItemMark); isNumbered && statuses[stem] != nil {
 				name = stem
 			}
 			sent = repetition{name, len(statuses[name])}
@@ -66,13 +67,13 @@ func responseRows(search string, a, b []int) (rows [][]string) {
 // isOfLoad reports whether a load has sent the search with this name, such as "web-17".
 func (p *pair) isOfLoad(r storedResult, search string) bool {
 	if p.a.Migrated || p.b.Migrated { // A migrated result does not name its loads.
-		return strings.HasSuffix(withoutNumber(search), "-")
+		_, isNumbered := searchname.CutNumber(search, searchname.NumberMark)
+		return isNumbered
 	}
-	_, isLoad := r.Loads[search[:max(0, strings.LastIndex(search, "-"))]]
+	load, _, _ := searchname.CutLoad(search)
+	_, isLoad := r.Loads[load]
 	return isLoad
 }
-
-func withoutNumber(name string) string { return strings.TrimRight(name, "0123456789") }
 
 // maxRepeatedStatus is how often a list of statuses repeats one, before it counts it instead.
 const maxRepeatedStatus = 3

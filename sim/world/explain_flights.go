@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/wlmsim/wlmsim/sim/internal/holders"
+	"github.com/wlmsim/wlmsim/sim/internal/searchname"
 	"github.com/wlmsim/wlmsim/sim/node"
 )
 
@@ -27,7 +27,7 @@ func newFlights() *flights { return &flights{bySearch: map[string][]flight{}} }
 
 // begin records that a message was sent. It replaces an equal message that is still in flight.
 func (f *flights) begin(m node.Message, now time.Duration) {
-	search := holders.Outermost(m.Search)
+	search := searchname.Outermost(m.Search)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	list := f.bySearch[search]
@@ -43,7 +43,7 @@ func (f *flights) begin(m node.Message, now time.Duration) {
 
 // end forgets a message, and returns when it was sent. It returns false if the message is not in flight.
 func (f *flights) end(m node.Message) (sent time.Duration, ok bool) {
-	search := holders.Outermost(m.Search)
+	search := searchname.Outermost(m.Search)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	list := f.bySearch[search]
@@ -69,7 +69,7 @@ func (f *flights) of(searches []string) []flight {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, search := range searches {
-		found = append(found, f.bySearch[holders.Outermost(search)]...)
+		found = append(found, f.bySearch[searchname.Outermost(search)]...)
 	}
 	return found
 }

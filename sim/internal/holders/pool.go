@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/internal/english"
+	"github.com/wlmsim/wlmsim/sim/internal/searchname"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -52,7 +53,7 @@ func (t *Tracker) SawFullPool(node, search string) {
 	if t == nil {
 		return
 	}
-	sum, weight := t.countFullPool(node, Outermost(search))
+	sum, weight := t.countFullPool(node, searchname.Outermost(search))
 	if weight == 0 {
 		return
 	}
@@ -78,7 +79,7 @@ func (t *Tracker) countFullPool(node, search string) (sum *poolTally, weight int
 		return nil, 0
 	}
 
-	id := requestOf(search)
+	id := searchname.Request(search)
 	attempt, ofLoad := t.attempts[id]
 	if !ofLoad {
 		return nil, 0
@@ -133,7 +134,7 @@ func (t *Tracker) SawPartial(search string) {
 func (t *Tracker) rejectedOnlyAtMerge(search string) (coordinator string, rejected bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	attempt := t.attempts[requestOf(search)]
+	attempt := t.attempts[searchname.Request(search)]
 	meanwhile := !t.mergeRejectedAt[attempt.Coordinator].Before(attempt.since)
 	return attempt.Coordinator, meanwhile && attempt.fullPools[search] == nil
 }
@@ -142,7 +143,7 @@ func (t *Tracker) rejectedOnlyAtMerge(search string) (coordinator string, reject
 func (t *Tracker) countHarm(search string, countOutcome func(last *poolTally, at time.Duration)) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	attempt := t.attempts[requestOf(search)]
+	attempt := t.attempts[searchname.Request(search)]
 	at := attempt.fileTime(time.Now())
 	var last *poolTally
 	for _, node := range attempt.fullPools[search] {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/wlmsim/wlmsim/sim/internal/searchname"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -164,7 +165,7 @@ func (t *Tracker) beginLook(node string) (i *inspection, attempts []string) {
 func requestsHeldAt(hold Wait, view Cluster) (ids []string) {
 	view.Waits(nil, func(search string, wait func(coordinator string) Wait) {
 		if wait(hold.Node) == hold {
-			ids = append(ids, requestOf(search))
+			ids = append(ids, searchname.Request(search))
 		}
 	})
 	return ids

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/wlmsim/wlmsim/sim/internal/searchname"
 )
 
 // With the switch count_failure=swallows_rejection, a throttled search can run after all. That shows only at
@@ -20,7 +22,7 @@ type rejection struct {
 func (t *Tracker) sawAdmitted(search searchID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	id := requestOf(search.name)
+	id := searchname.Request(search.name)
 	attempt := t.attempts[id]
 	i := slices.IndexFunc(attempt.rejections, func(r rejection) bool { return r.search == search })
 	if i < 0 {

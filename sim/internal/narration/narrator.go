@@ -2,11 +2,11 @@ package narration
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/nodestate"
+	"github.com/wlmsim/wlmsim/sim/internal/searchname"
 )
 
 // Narrator has read all events, so it knows of each one what came before it and what followed. Its methods take
@@ -66,7 +66,7 @@ func followAdmission(e *history.Event, admissions map[string]*Admission) *Admiss
 		delete(admissions, e.Search)
 	case string(probe.CoordinatorRead):
 		admissions[e.Search] = newAdmission(e)
-		if parent := admissions[ParentOf(e.Search)]; parent != nil {
+		if parent := admissions[searchname.Parent(e.Search)]; parent != nil {
 			parent.Admitted = true
 		}
 	}
@@ -76,10 +76,6 @@ func followAdmission(e *history.Event, admissions map[string]*Admission) *Admiss
 	}
 	return a
 }
-
-// ParentOf returns the name of the search that has started a search, or "". The name "a/1" stands for a nested
-// search of a, and "a@eu" for the part of a that runs on a remote cluster.
-func ParentOf(search string) string { return search[:max(0, strings.LastIndexAny(search, "/@"))] }
 
 func (n *Narrator) followLag(i int, process *nodestate.Process, open map[*nodestate.Process]*Lag) {
 	e, lag := &n.events[i], open[process]

@@ -3,6 +3,7 @@ package narration
 import (
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/internal/searchname"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -21,7 +22,7 @@ func NestedSearchOf(step *result.Step) string {
 	// In a proposal, and in the events of a client, the field Search can have the ID of another kind of request.
 	kind := probe.Step(step.Kind)
 	isOfSearch := kind.About() != "" && kind != probe.ClusterProposed
-	if parent := ParentOf(step.Search); isOfSearch && parent != "" && step.Search[len(parent)] == '/' {
+	if isOfSearch && searchname.IsNested(step.Search) {
 		return step.Search
 	}
 	return ""

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/internal/throttlekey"
 	"github.com/wlmsim/wlmsim/sim/internal/limitsummary"
+	"github.com/wlmsim/wlmsim/sim/internal/searchname"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/wlm"
 )
@@ -77,11 +77,10 @@ func (p *Player) SawStep(e probe.Event) {
 	}
 
 	// The event's search ID may have suffixes, which are removed to get the ID of the client's
-	// request. "@ALIAS" marks the part of a search that runs on a remote cluster.
-	id, _, remote := strings.Cut(e.Search, "@")
-	id, _, _ = strings.Cut(id, "#") // "#N" marks the Nth search of a multi-search.
+	// request. The name is not cut at a slash, so a nested search such as "web-17/1" matches no request.
+	id := searchname.Before(e.Search, searchname.ItemMark, searchname.RemoteMark)
 	items, open := a.open[id]
-	if !open || remote && e.Group == cluster.DefaultGroupID {
+	if !open || searchname.IsRemote(e.Search) && e.Group == cluster.DefaultGroupID {
 		return
 	}
 
@@ -128,7 +127,7 @@ func (a *admissions) end(load, id string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, item := range a.open[id] {
-		if !strings.Contains(item.search, "@") {
+		if !searchname.IsRemote(item.search) {
 			a.nodes[[2]string{load, item.node}] = true
 		}
 		all := a.met[load]

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"strconv"
 	"sync"
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/internal/load"
+	"github.com/wlmsim/wlmsim/sim/internal/searchname"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -49,7 +49,7 @@ func (p *Player) connect(id string, n Node) *connection {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	for n := 2; all.of[c.name] != nil; n++ {
-		c.name = id + "#" + strconv.Itoa(n)
+		c.name = searchname.Repetition(id, n)
 	}
 	all.of[c.name] = c
 	return c

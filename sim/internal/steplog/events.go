@@ -2,11 +2,11 @@ package steplog
 
 import (
 	"strconv"
-	"strings"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/internal/searchname"
 )
 
 // Observe reads the next event of the run, from the nodes' start on. It does not keep the event.
@@ -55,10 +55,10 @@ func (l *Log) observeLocked(e *history.Event) {
 // part: "a/1" is a nested search of a, and "a@eu" runs on a remote cluster. The ID of a Go test's search
 // may itself contain those characters.
 func (l *Log) requestOfLocked(name string) string {
-	if i := strings.IndexAny(name, "/@"); i >= 0 && l.bySearch[name] == nil {
-		return name[:i]
+	if l.bySearch[name] != nil {
+		return name
 	}
-	return name
+	return searchname.Outermost(name)
 }
 
 // senderLocked returns the step that has sent a search, or nil. The items of a multi-search, and
@@ -67,8 +67,7 @@ func (l *Log) senderLocked(name string) *step {
 	if s := l.bySearch[name]; s != nil {
 		return s
 	}
-	id, _, _ := strings.Cut(l.requestOfLocked(name), "#")
-	return l.bySearch[id]
+	return l.bySearch[searchname.Request(name)]
 }
 
 // holderLocked returns what a row calls a search that holds a permit.

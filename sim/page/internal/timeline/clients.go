@@ -2,7 +2,6 @@ package timeline
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/narration"
 	"github.com/wlmsim/wlmsim/sim/internal/nodestate"
+	"github.com/wlmsim/wlmsim/sim/internal/searchname"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -189,7 +189,7 @@ func (cs *clients) find(e *history.Event, permit *nodestate.Permit) *Client {
 		c.User, c.Series = c.principal.user.sent, cs.seriesOf(e)
 		return c
 	case string(probe.CoordinatorRead):
-		if parent := cs.searches[narration.ParentOf(e.Search)]; parent != nil && e.Search[len(parent.name)] == '/' {
+		if parent := cs.searches[searchname.Parent(e.Search)]; parent != nil && searchname.IsNested(e.Search) {
 			c := cs.addSearch(e)
 			c.nested, c.principal, c.User = true, parent.principal, parent.User
 			return c
@@ -203,7 +203,7 @@ func (cs *clients) find(e *history.Event, permit *nodestate.Permit) *Client {
 	case string(probe.SharedReturn):
 		return cs.grantees[permit]
 	case history.Message, history.MessageLost:
-		c := cmp.Or(cs.searches[e.Search], cs.searches[narration.ParentOf(e.Search)])
+		c := cmp.Or(cs.searches[e.Search], cs.searches[searchname.Parent(e.Search)])
 		for c != nil && c.From > e.Sent && c.previous != nil {
 			c = c.previous
 		}
@@ -220,7 +220,7 @@ func (cs *clients) add(e *history.Event) *Client {
 
 func (cs *clients) addSearch(e *history.Event) *Client {
 	c := cs.add(e)
-	c.name, c.previous, c.parent = e.Search, cs.searches[e.Search], cs.searches[narration.ParentOf(e.Search)]
+	c.name, c.previous, c.parent = e.Search, cs.searches[e.Search], cs.searches[searchname.Parent(e.Search)]
 	cs.searches[e.Search] = c
 	return c
 }
@@ -240,17 +240,13 @@ func (cs *clients) findRequest(e *history.Event) *Client {
 	return open[0]
 }
 
-// attemptSuffix matches what follows the name of a load in that of an attempt: the number of the search, that of
-// a retry, and that of an item of a multi-search.
-var attemptSuffix = regexp.MustCompile(`-\d+(\.\d+)?(#\d+)?$`)
-
 func (cs *clients) seriesOf(sent *history.Event) string {
-	if alias := remoteOf(cs.result, sent.Node); alias != "" && strings.Contains(sent.Search, "@"+alias) {
+	if alias := remoteOf(cs.result, sent.Node); alias != "" && searchname.WasSentTo(sent.Search, alias) {
 		return "sent to " + alias
 	}
-	if suffix := attemptSuffix.FindStringIndex(sent.Search); suffix != nil {
-		if _, isLoad := cs.result.Loads[sent.Search[:suffix[0]]]; isLoad {
-			return sent.Search[:suffix[0]]
+	if load, ok := searchname.Load(sent.Search); ok {
+		if _, isLoad := cs.result.Loads[load]; isLoad {
+			return load
 		}
 	}
 	return "steps"
