@@ -36,14 +36,14 @@ func (*countersAddUp) reads() []probe.Step {
 }
 
 func (c *countersAddUp) Observe(e *history.Event) {
-	switch r := requestOf(e); e.Kind {
-	case string(probe.Rejected):
+	switch r := requestOf(e); probe.Step(e.Kind) {
+	case probe.Rejected:
 		c.exercised = true
 		c.throttledNow[r] = true
 		c.throttledTotal[incarnationOf(e)]++
-	case string(probe.Counted):
+	case probe.Counted:
 		c.counted[groupKey{incarnationOf(e), e.Detail}]++
-	case string(probe.Released):
+	case probe.Released:
 		// Only a search that has run reports the event Released. If the throttle had rejected this
 		// search, it ran anyway, so it is taken out of the total of throttled searches.
 		if c.throttledNow[r] {
@@ -52,7 +52,7 @@ func (c *countersAddUp) Observe(e *history.Event) {
 		}
 	// A search that another search started, such as a terms lookup, has no response event. Its
 	// entry is therefore deleted only when a later search with the same name starts.
-	case history.RequestAnswered, string(probe.CoordinatorRead):
+	case history.RequestAnswered, probe.CoordinatorRead:
 		delete(c.throttledNow, r)
 	}
 }

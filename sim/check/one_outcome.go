@@ -70,19 +70,19 @@ func (*oneOutcome) reads() []probe.Step {
 }
 
 func (c *oneOutcome) Observe(e *history.Event) {
-	switch r := requestOf(e); e.Kind {
+	switch r := requestOf(e); probe.Step(e.Kind) {
 	case history.RequestSent:
 		c.exercised = true
 		if _, known := c.open[r]; known {
 			c.inconclusive("search %q was sent to node %s again before its response arrived", r.search, r.node)
 		}
 		c.open[r] = pendingSearch{}
-	case string(probe.CoordinatorRead):
+	case probe.CoordinatorRead:
 		c.begin(e, r)
 	// reachedLimit is set when the throttle rejects a search. It is cleared at the event Released,
 	// which shows that the search ran despite the rejection. A 429 that it gets after that does not
 	// come from the throttle.
-	case string(probe.Rejected), string(probe.Released):
+	case probe.Rejected, probe.Released:
 		if s, known := c.open[r]; known {
 			s.reachedLimit = e.Kind == string(probe.Rejected)
 			c.open[r] = s

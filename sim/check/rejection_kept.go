@@ -66,8 +66,8 @@ func (*rejectionKept) reads() []probe.Step {
 }
 
 func (c *rejectionKept) Observe(e *history.Event) {
-	switch r := requestOf(e); e.Kind {
-	case string(probe.ApplierNotify), string(probe.ApplierNotified):
+	switch r := requestOf(e); probe.Step(e.Kind) {
+	case probe.ApplierNotify, probe.ApplierNotified:
 		m := c.maps[incarnationOf(e)]
 		m.changing = e.Listener == throttleListener && c.changesGroups(e)
 		if m.changing {
@@ -78,17 +78,17 @@ func (c *rejectionKept) Observe(e *history.Event) {
 		c.faults.observe(e)
 	// A terms lookup has no response event, so an earlier one with the same name may still have an
 	// entry.
-	case string(probe.CoordinatorRead):
+	case probe.CoordinatorRead:
 		delete(c.throttled, r)
-	case string(probe.Rejected):
+	case probe.Rejected:
 		c.exercised = true
 		c.throttled[r] = throttledSearch{}
-	case string(probe.MapRead):
+	case probe.MapRead:
 		if _, known := c.throttled[r]; known {
 			m := c.maps[incarnationOf(e)]
 			c.throttled[r] = throttledSearch{c.openWindows(e, m.changing), m.changes}
 		}
-	case string(probe.Counted):
+	case probe.Counted:
 		search, known := c.throttled[r]
 		switch {
 		case !known:
@@ -101,7 +101,7 @@ func (c *rejectionKept) Observe(e *history.Event) {
 			search.open = append(search.open, c.openWindows(e, c.maps[incarnationOf(e)].changes != search.changes)...)
 		}
 		c.throttled[r] = search
-	case string(probe.FannedOut), string(probe.Merged), string(probe.Released), history.RequestAnswered:
+	case probe.FannedOut, probe.Merged, probe.Released, history.RequestAnswered:
 		c.checkOutcome(e, r)
 	}
 }

@@ -275,9 +275,9 @@ func (s rowEvents) inWords() rowEvents {
 	ofNode := []string{history.NodeStarted, history.NodeCrashed, history.NodeStopped, history.ReplicaEvent, history.MessageLost, history.Panicked}
 	var major, minor rowEvents
 	for i, event := range s {
-		switch {
-		case event.Kind == string(probe.FannedOut) && i+1 < len(s) && s[i+1].Kind == string(probe.DataNodeAnswer): // The next event implies this one.
-		case event.Kind == history.Message: // Its Text is its name in a schedule.
+		switch kind := probe.Step(event.Kind); {
+		case kind == probe.FannedOut && i+1 < len(s) && s[i+1].Kind == string(probe.DataNodeAnswer): // The next event implies this one.
+		case kind == history.Message: // Its Text is its name in a schedule.
 			major = append(major, event)
 		case event.Words != "" && slices.Contains(ofNode, event.Kind): // The node does this, and not the row's thread.
 			event.Text = event.Node + " " + event.Words
@@ -285,15 +285,15 @@ func (s rowEvents) inWords() rowEvents {
 		case event.Words != "":
 			event.Text = narration.WordsOf(&event)
 			major = append(major, event)
-		case event.Kind == history.FaultBegin || event.Kind == history.FaultEnd: // This is a crash, which the node's own events report.
-		case event.Kind == string(probe.SharedGrant): // Only the owner knows the count, so its steps are not minor.
+		case kind == history.FaultBegin || kind == history.FaultEnd: // This is a crash, which the node's own events report.
+		case kind == probe.SharedGrant: // Only the owner knows the count, so its steps are not minor.
 			event.Text = event.Node + " grants a shared permit" + strings.TrimPrefix(event.Text, event.Kind)
 			major = append(major, event)
-		case event.Kind == string(probe.SharedReturn):
+		case kind == probe.SharedReturn:
 			event.Text = event.Node + " stops counting a shared permit" + strings.TrimPrefix(event.Text, event.Kind)
 			major = append(major, event)
-		case slices.Contains(probe.Steps(), probe.Step(event.Kind)):
-			event.Text = fmt.Sprintf("at %s (%s)", event.Text, probe.Step(event.Kind).About())
+		case slices.Contains(probe.Steps(), kind):
+			event.Text = fmt.Sprintf("at %s (%s)", event.Text, kind.About())
 			minor = append(minor, event)
 		default:
 			major = append(major, event)
@@ -336,10 +336,10 @@ func nodesOf(steps []result.Step) int {
 // notified its listeners. It must be called for each row in order.
 func (l *lag) mark(s *result.Step) string {
 	before := len(l.open)
-	switch s.Kind {
-	case string(probe.ApplierPublished):
+	switch probe.Step(s.Kind) {
+	case probe.ApplierPublished:
 		l.open[s.Node] = true
-	case string(probe.ApplierNotified), history.NodeCrashed:
+	case probe.ApplierNotified, history.NodeCrashed:
 		delete(l.open, s.Node)
 	}
 	node := ""

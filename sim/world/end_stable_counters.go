@@ -29,16 +29,16 @@ func (q *quietPeriod) observe(e *history.Event) {
 	if q == nil {
 		return
 	}
-	switch e.Kind {
+	switch probe.Step(e.Kind) {
 	case history.RequestSent:
 		q.unanswered++
-	case string(probe.CoordinatorRead):
+	case probe.CoordinatorRead:
 		// This changes no count, but disturbs the period: the search may have been sent before it.
 	case history.RequestAnswered:
 		q.unanswered--
-	case string(probe.SharedGrant):
+	case probe.SharedGrant:
 		q.countGrant(e, 1)
-	case string(probe.SharedReturn):
+	case probe.SharedReturn:
 		q.countGrant(e, -1)
 	default:
 		return

@@ -61,10 +61,10 @@ func New(events []history.Event) *Narrator {
 
 // followAdmission returns the admission that an event of a search belongs to, or nil.
 func followAdmission(e *history.Event, admissions map[string]*Admission) *Admission {
-	switch e.Kind {
+	switch probe.Step(e.Kind) {
 	case history.RequestSent:
 		delete(admissions, e.Search)
-	case string(probe.CoordinatorRead):
+	case probe.CoordinatorRead:
 		admissions[e.Search] = newAdmission(e)
 		if parent := admissions[searchname.Parent(e.Search)]; parent != nil {
 			parent.Admitted = true
@@ -79,14 +79,14 @@ func followAdmission(e *history.Event, admissions map[string]*Admission) *Admiss
 
 func (n *Narrator) followLag(i int, process *nodestate.Process, open map[*nodestate.Process]*Lag) {
 	e, lag := &n.events[i], open[process]
-	switch {
-	case e.Kind == string(probe.ApplierPublished):
+	switch kind := probe.Step(e.Kind); {
+	case kind == probe.ApplierPublished:
 		n.facts[i].lag = &Lag{End: len(n.events)}
 		open[process] = n.facts[i].lag
 	case lag == nil:
-	case e.Kind == string(probe.MapWriteEnd) && n.facts[i].hasCounters:
+	case kind == probe.MapWriteEnd && n.facts[i].hasCounters:
 		lag.NewGroups, lag.CountersCreated = append(lag.NewGroups, e.Group), i
-	case e.Kind == string(probe.ApplierNotified) || e.Kind == history.NodeCrashed || e.Kind == history.NodeStopped:
+	case kind == probe.ApplierNotified || kind == history.NodeCrashed || kind == history.NodeStopped:
 		lag.End = i
 		delete(open, process)
 	}

@@ -22,7 +22,7 @@ func (l *Log) observeLocked(e *history.Event) {
 	if l.nodes.Observe(e).Posthumous {
 		return
 	}
-	switch e.Kind {
+	switch probe.Step(e.Kind) {
 	case history.RequestSent:
 		if s := l.senderLocked(e.Search); s != nil && l.requestOfLocked(e.Search) == e.Search {
 			hasRole := len(l.Roles[s.action.Search.User]) > 0
@@ -37,11 +37,11 @@ func (l *Log) observeLocked(e *history.Event) {
 	case history.NodeCrashed, history.NodeStopped:
 		l.endNodeFaultsLocked(e.Node)
 		l.lags.end(e.Node, "went down", l.nowLocked(), len(l.steps))
-	case string(probe.ApplierPublished):
+	case probe.ApplierPublished:
 		l.lags.begin(e, l.nowLocked(), len(l.steps))
-	case string(probe.MapWriteEnd):
+	case probe.MapWriteEnd:
 		l.lags.countersChanged(e, l.nowLocked().at)
-	case string(probe.ApplierNotified):
+	case probe.ApplierNotified:
 		l.lags.end(e.Node, "notified its listeners", l.nowLocked(), len(l.steps))
 	default:
 		l.holders.observe(e)

@@ -182,13 +182,13 @@ func findClients(r *result.Result, events []history.Event, narrator *narration.N
 
 // find returns the client of an event, or nil. permit is the one that the event concerns, or nil.
 func (cs *clients) find(e *history.Event, permit *nodestate.Permit) *Client {
-	switch e.Kind {
+	switch probe.Step(e.Kind) {
 	case history.RequestSent:
 		c := cs.addSearch(e)
 		c.principal = principalOf(e.Detail, cs.result.Names)
 		c.User, c.Series = c.principal.user.sent, cs.seriesOf(e)
 		return c
-	case string(probe.CoordinatorRead):
+	case probe.CoordinatorRead:
 		if parent := cs.searches[searchname.Parent(e.Search)]; parent != nil && searchname.IsNested(e.Search) {
 			c := cs.addSearch(e)
 			c.nested, c.principal, c.User = true, parent.principal, parent.User
@@ -196,11 +196,11 @@ func (cs *clients) find(e *history.Event, permit *nodestate.Permit) *Client {
 		}
 	case history.WriteBegin, history.WriteEnd:
 		return cs.findRequest(e)
-	case string(probe.ClusterProposed):
+	case probe.ClusterProposed:
 		return nil // Its field Search has the ID of a request.
-	case string(probe.SharedGrant):
+	case probe.SharedGrant:
 		cs.grantees[permit] = cs.searches[e.Search]
-	case string(probe.SharedReturn):
+	case probe.SharedReturn:
 		return cs.grantees[permit]
 	case history.Message, history.MessageLost:
 		c := cmp.Or(cs.searches[e.Search], cs.searches[searchname.Parent(e.Search)])
@@ -264,10 +264,10 @@ func remoteOf(r *result.Result, node string) string {
 
 // observe adds to a client what event number i tells of it. a is nil until its coordinator has begun it.
 func (cs *clients) observe(c *Client, i int, e *history.Event, a *narration.Admission) {
-	switch e.Kind {
-	case string(probe.CoordinatorRead):
+	switch probe.Step(e.Kind) {
+	case probe.CoordinatorRead:
 		c.Group = e.Group
-	case string(probe.AcquireBegin), string(probe.SharedAsk):
+	case probe.AcquireBegin, probe.SharedAsk:
 		name, users := c.principal.under(e.Detail), cs.bucketUsers[e.Bucket]
 		if other := slices.IndexFunc(users, func(u principalName) bool { return u.hash != name.hash }); other >= 0 {
 			c.bucketMate = &users[other]
@@ -275,7 +275,7 @@ func (cs *clients) observe(c *Client, i int, e *history.Event, a *narration.Admi
 		if len(users) == 0 || len(users) == 1 && c.bucketMate != nil {
 			cs.bucketUsers[e.Bucket] = append(users, name)
 		}
-	case string(probe.Rejected):
+	case probe.Rejected:
 		c.rejection = i
 		// The 429 of a nested or remote search can become that of the client's search.
 		for affected := c; affected != nil && a != nil && a.Throttled(); affected = affected.parent {

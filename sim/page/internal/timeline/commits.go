@@ -60,16 +60,16 @@ func findCommits(r *result.Result, events []history.Event, narrator *narration.N
 		if appliers[e.Node] == nil {
 			appliers[e.Node] = &applierLog{started: e.At}
 		}
-		switch a := appliers[e.Node]; {
-		case e.Kind == history.ReplicaEvent && e.Detail == rarepath.Elected:
+		switch a, kind := appliers[e.Node], probe.Step(e.Kind); {
+		case kind == history.ReplicaEvent && e.Detail == rarepath.Elected:
 			leaders[remoteOf(r, e.Node)] = e.Node
-		case e.Kind == history.NodeStarted:
+		case kind == history.NodeStarted:
 			a.started = e.At
-		case e.Kind == string(probe.ClusterProposed):
+		case kind == probe.ClusterProposed:
 			a.proposed = e
-		case e.Kind == string(probe.ApplierNotified) && a.received != nil && e.At-a.received.At >= time.Millisecond:
+		case kind == probe.ApplierNotified && a.received != nil && e.At-a.received.At >= time.Millisecond:
 			a.backlog = e
-		case e.Kind == string(probe.ApplierReceived) && e.Version > 0:
+		case kind == probe.ApplierReceived && e.Version > 0:
 			cs.receive(e, a, leaders)
 		}
 	}

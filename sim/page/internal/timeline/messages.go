@@ -96,14 +96,14 @@ func (m *messageMatcher) observe(e *history.Event, c *Client) {
 		s = &searchMessages{}
 		m.searches[c] = s
 	}
-	switch e.Kind {
-	case string(probe.SharedAsk):
+	switch probe.Step(e.Kind) {
+	case probe.SharedAsk:
 		s.permitBy = e.Detail
-	case string(probe.SharedAnswered):
+	case probe.SharedAnswered:
 		s.answered = e
-	case string(probe.FannedOut):
+	case probe.FannedOut:
 		s.fannedOut = cmp.Or(s.fannedOut, e)
-	case string(probe.DataNodeAnswer), string(probe.SharedGrant):
+	case probe.DataNodeAnswer, probe.SharedGrant:
 		for _, request := range s.abandoned {
 			if request.To == e.Node && request.From == c.Node {
 				request.Fate, request.Note = unknown, "not awaited any longer, but "+e.Node+" handled a request of the search"

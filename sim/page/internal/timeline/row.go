@@ -31,16 +31,16 @@ type activity struct {
 }
 
 func (a *activity) observe(e *history.Event) {
-	switch e.Kind {
-	case history.RequestSent, history.WriteBegin, string(probe.ApplierReceived):
+	switch probe.Step(e.Kind) {
+	case history.RequestSent, history.WriteBegin, probe.ApplierReceived:
 		a.Busy = true
-	case string(probe.Acquired):
+	case probe.Acquired:
 		a.Holds = true
-	case string(probe.SharedAnswered):
+	case probe.SharedAnswered:
 		a.Holds = e.Detail == wlm.SharedGranted
-	case string(probe.Released):
+	case probe.Released:
 		a.Holds = false
-	case history.RequestAnswered, history.WriteEnd, string(probe.ApplierNotified):
+	case history.RequestAnswered, history.WriteEnd, probe.ApplierNotified:
 		*a = activity{}
 	}
 }

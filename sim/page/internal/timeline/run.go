@@ -173,12 +173,12 @@ func (b *runBuilder) actorOf(i int) actor {
 func (b *runBuilder) beginsRow(i int, before *RunRow) bool {
 	isFault := func(e *history.Event) bool { return e.Kind == history.FaultBegin || e.Kind == history.FaultEnd }
 	e, first := &b.events[i], &b.events[before.first]
-	switch {
+	switch kind := probe.Step(e.Kind); {
 	case e.Node == "" || isFault(e) || isFault(first):
 		return true // These clauses are whole sentences.
-	case e.Kind == string(probe.MapWriteBegin):
+	case kind == probe.MapWriteBegin:
 		return true // It has words only if the change takes time.
-	case e.Kind == string(probe.ApplierPublished):
+	case kind == probe.ApplierPublished:
 		// A publication follows only others in its row. It would otherwise hide the one that caused a change of counters.
 		return first.Kind != e.Kind || len(before.clauses) > 1
 	}
