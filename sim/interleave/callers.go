@@ -32,7 +32,7 @@ func (s *site) listFrames(label string, outer []runtime.Frame) (text string) {
 }
 
 // awaitsResponsesInCleanup reports whether the site is where the cleanup function of a simtest.Node waits for the
-// requests in flight. The user has written no line of such a stack.
+// requests in flight. That stack has none of the user's code, so a report names the cleanup instead of a line.
 func (s *site) awaitsResponsesInCleanup() bool {
 	i := slices.IndexFunc(s.frames, func(f runtime.Frame) bool { return f.Function == ownPackage+".(*tb).cleanUp" })
 	awaits := func(f runtime.Frame) bool { return strings.HasSuffix(f.Function, ".AwaitRequests") }
@@ -41,15 +41,16 @@ func (s *site) awaitsResponsesInCleanup() bool {
 
 // caller says where a log message or a failed assertion comes from.
 type caller struct {
-	// line tells one failure from another. It is the innermost line, of the user or of wlmsim, whose function has
-	// not called t.Helper.
+	// line is the innermost source line, in the user's code or in wlmsim, whose function has not called t.Helper.
+	// Two failed assertions count as the same failure if they have the same line.
 	line string
-	// shownLine is the line for a report. If line is in package simtest, this is the user's line that has led there.
-	// It is "" if there is none.
+	// shownLine is the source line that a report shows. It equals line, unless line is in package simtest. It is
+	// then the line of the user's code that called into simtest, or "" if the stack has no such line.
 	shownLine string
 }
 
-// isSimtest reports whether package simtest has made the call on its own, as when it checks a node's invariants.
+// isSimtest reports whether the message comes from package simtest with none of the user's code on the stack, as
+// when it checks a node's invariants.
 func (c caller) isSimtest() bool { return c.shownLine == "" && c.line != "" }
 
 func (e *explorer) callerOf(pcs stack) caller {
@@ -63,7 +64,8 @@ func (e *explorer) callerOf(pcs stack) caller {
 		return caller{line: line, shownLine: line}
 	}
 
-	// A deferred call runs on top of the function that has panicked or called FailNow, which is not its caller.
+	// If this is a deferred call that runs because of a panic or FailNow, the stack still has the function that
+	// panicked or failed. That function is not the caller, so drop its frames and all outer ones.
 	unwinds := func(f runtime.Frame) bool { return f.Function == "runtime.gopanic" || f.Function == "runtime.Goexit" }
 	if i := slices.IndexFunc(all, unwinds); i >= 0 {
 		all = all[:i]
@@ -74,8 +76,8 @@ func (e *explorer) callerOf(pcs stack) caller {
 	return caller{line: line}
 }
 
-// frameOutsideHelpers returns the innermost eligible frame whose function has not called t.Helper. If all have, it
-// returns the outermost.
+// frameOutsideHelpers returns the innermost eligible frame whose function has not called t.Helper. If every
+// eligible function has called it, the result is the outermost eligible frame.
 func (e *explorer) frameOutsideHelpers(all []runtime.Frame, eligible func(runtime.Frame) bool) (last runtime.Frame, found bool) {
 	helpers := slices.Collect(maps.Values(e.helpers))
 	for _, f := range all {
@@ -98,12 +100,14 @@ func (s *site) panicLine() string {
 	return s.line
 }
 
-// withFaultAsCall corrects the stack of a panic such as a nil dereference. Package runtime takes each
-// entry for a return address, and looks up the instruction before it. But the entry below sigpanic is the
-// faulting instruction itself, and the one before that can belong to another line.
+// withFaultAsCall corrects the stack of a panic such as a nil dereference, so that it names the right line.
+// Package runtime treats each entry of a stack as a return address, and looks up the instruction before that
+// address. But the entry that follows sigpanic is the address of the faulting instruction itself, and the previous
+// instruction can belong to another line. Adding 1 to that entry compensates.
 func withFaultAsCall(pcs stack) stack {
 	for i, pc := range pcs[:len(pcs)-1] {
-		// The function at pc may be inlined. The one at its entry is the function that contains it.
+		// FuncForPC may return a function that was inlined. Looking up its entry address gives the function into
+		// which it was inlined.
 		if f := runtime.FuncForPC(pc); f != nil && runtime.FuncForPC(f.Entry()).Name() == "runtime.sigpanic" {
 			pcs[i+1]++
 		}
@@ -113,7 +117,8 @@ func withFaultAsCall(pcs stack) stack {
 
 func isUserCode(f runtime.Frame) bool { return stackframe.OriginOf(f).IsUsers() }
 
-// isWlmsimCode reports whether a frame is wlmsim's, and not in this package, which calls every body.
+// isWlmsimCode reports whether a frame is in wlmsim's own code. This package does not count, because it calls the
+// test body, and so is on the body's stack in every test.
 func isWlmsimCode(f runtime.Frame) bool {
 	return stackframe.OriginOf(f) == stackframe.Wlmsim && stackframe.PackageOf(f.Function) != ownPackage
 }

@@ -26,10 +26,10 @@ func (h *happensBefore) ordered(first, second int) bool {
 	return int(h.clocks[second][h.events[first].column]) > first
 }
 
-// races yields the index pairs of conflicting events that nothing else orders, and that another
-// schedule could therefore run in reverse order. It skips the events from h.firstRedundant on, which
-// earlier schedules have covered, unless their goroutine was already waiting for a lock before that
-// index.
+// races yields the index pairs of conflicting events that nothing else orders, and that another schedule could
+// therefore run in reverse order. It skips a pair whose second event is at index h.firstRedundant or later,
+// because earlier schedules have covered that ordering. The exception is an event whose goroutine was already
+// waiting for a lock before that index.
 func (h *happensBefore) races() iter.Seq2[int, int] {
 	return func(yield func(first, second int) bool) {
 		for second, e := range h.events {
@@ -74,12 +74,14 @@ func (h *happensBefore) add(index int) (races []int) {
 	return races
 }
 
-// initials returns the goroutines that could run in place of the event first, in a schedule that puts
-// the event second before it. Such a schedule runs the events between the two that do not depend on
-// first, and then second. Any of those events that depends on none of the others can begin it.
+// initials says how another schedule can reverse a race between the events with the indexes first and second. It
+// returns the goroutines that could run in place of the first event.
 //
-// The goroutine of second is returned only if there are no such events, because second may access other
-// objects once it has moved.
+// The new schedule would run the events between the two that do not depend on the first event, and then the second
+// event. It can begin with any of those in-between events that depends on none of the others.
+//
+// The goroutine of the second event is returned only if no in-between event qualifies, because the second event
+// may access other objects once it runs earlier.
 func (h *happensBefore) initials(first, second int) (names []choice) {
 	var heads []int // heads has each goroutine's earliest event that does not depend on the event first.
 	for i := first + 1; i < min(second, h.firstRedundant); i++ {

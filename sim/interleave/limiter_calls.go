@@ -6,11 +6,14 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/gotest"
 )
 
-// limiterCalls finds a limiter of a simtest.Node that no schedule has called. Each schedule starts new nodes, and
-// may start fewer than another, so their limiters cannot be matched up. Instead, some schedule must call as many
-// limiters as any schedule has created.
+// limiterCalls detects that a simtest.Node has a plugin's limiter which no schedule has called.
+//
+// Each schedule starts new nodes, and their number can vary, so a limiter of one schedule cannot be matched with a
+// limiter of another. Only counts are compared instead. If any schedule creates three limiters, for example, then
+// some schedule must call three.
 type limiterCalls struct {
-	// all and strict hold the highest counts so far. strict has only the nodes with FailOnWarning.
+	// all and strict hold the most limiters that one schedule has created, and the most that one schedule has
+	// called. all counts every node, and strict only the nodes whose options set FailOnWarning.
 	all, strict limiterCount
 }
 
@@ -44,7 +47,8 @@ func (l *limiterCalls) add(log []logLine) {
 	l.strict.raiseTo(strict)
 }
 
-// report warns of an unused limiter, or ends the test with that warning.
+// report warns if a limiter was never called. If its node sets FailOnWarning, report fails and ends the test
+// instead.
 func (l *limiterCalls) report(t testing.TB) {
 	t.Helper()
 	switch {

@@ -65,8 +65,8 @@ func (e *explorer) minimize() {
 	m.beginPhase()
 	m.trySingleDeviations(nil, byDefault.choicePoints)
 
-	// A fine schedule may fail only with its seed, so try the single deviations again with that seed. The seed
-	// and one deviation have a cost of 2, so they can only improve on a schedule that costs more.
+	// The failure of a fine schedule may depend on its seed, so try the single deviations again with that seed. A
+	// seed plus one deviation has a [schedule.cost] of 2, so this can only simplify a schedule that costs more.
 	if s := m.best.schedule; s.cost() > 2 && s[0].instead.kind == fineKind {
 		seeded := newReplayer(s[:1])
 		if x := e.execute(seeded); x.failure != nil && m.accepts(x.failure) {
@@ -118,8 +118,9 @@ func (m *minimizer) trySingleDeviations(seed schedule, choicePoints []choicePoin
 	}
 }
 
-// tryPausesAlone tries each long pause of the failing schedule without the other deviations. Those often only lead
-// to the pause by a detour, and cannot be removed one by one.
+// tryPausesAlone tries each long pause of the failing schedule (see [longPause]) as a schedule of its own. Often
+// the pause alone causes the failure, and the other deviations are only a detour on the way to it.
+// [minimizer.removeDeviations] can fail to remove such a detour piece by piece.
 func (m *minimizer) tryPausesAlone() {
 	groups := m.best.schedule.byPosition()
 	for _, d := range m.best.schedule {
@@ -144,7 +145,8 @@ func (m *minimizer) removeDeviations() {
 	for n := 1; n < len(m.best.schedule); n *= 2 {
 		m.try(m.best.schedule[:n])
 	}
-	m.try(m.best.schedule) // Only its pauses can become simpler.
+	// The schedule itself is no improvement, but try also runs its variants with shorter and longer pauses.
+	m.try(m.best.schedule)
 	for size := (len(m.best.schedule) + 1) / 2; size > 0; {
 		before := len(m.best.schedule)
 		for end := before; end > 0 && !m.outOfBudget(); end = min(end-size, len(m.best.schedule)) {
@@ -162,8 +164,10 @@ func (m *minimizer) try(s schedule) {
 		m.keep(x.failure)
 		return
 	}
-	// Without the deviations that were removed, a pause may need another number of turns. But a longer pause can
-	// starve correct code, so only the same failure counts, and none that comes from the limit on steps.
+	// Also try s with shorter and longer pauses. Once other deviations are removed, a paused goroutine may have to
+	// lose more or fewer turns for the bug to show. But a longer pause can starve correct code, and so cause a new
+	// failure. A variant therefore counts only if it has the same failure as before, without reaching
+	// Options.MaxSteps, or if it has a data race.
 	for _, variant := range s.withOtherPauses() {
 		x := m.attempt(variant)
 		if x == nil {
@@ -176,8 +180,8 @@ func (m *minimizer) try(s schedule) {
 	}
 }
 
-// attempt runs a schedule if it is simpler than the best one and the budget allows it. It returns nil unless the
-// run has failed with a simpler schedule, or with a data race.
+// attempt runs a schedule if it is simpler than the simplest failing schedule so far, and the budget allows
+// another run. It returns nil unless the run has failed with a simpler schedule, or with a data race.
 func (m *minimizer) attempt(s schedule) *execution {
 	best := m.best.schedule.cost()
 	if s.cost() >= best || m.best.kind == dataRace || m.outOfBudget() {

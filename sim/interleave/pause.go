@@ -2,15 +2,18 @@ package interleave
 
 import "slices"
 
-// A pause is a series of turns that one goroutine loses. The default order is fair, so keeping a goroutine paused
-// takes another deviation each time that its turn comes. All of those have the same position, and this file
-// treats them as one: "g1#3:g2 g1#3:g2 g1#3:g2 g1#3:g2" becomes "g1#3:g2*4".
+// A pause is a series of turns that one goroutine loses. The default order is round-robin, so keeping a goroutine
+// paused takes another deviation each time that its turn comes. The goroutine takes no step meanwhile, so all
+// those deviations have the same [position]. This file merges them into one: "g1#3:g2 g1#3:g2 g1#3:g2 g1#3:g2"
+// becomes "g1#3:g2*4".
 
-// longPause is the number of lost turns from which a pause is written as one deviation with a count.
+// longPause is the number of turns that a goroutine must lose in a row for its pause to count as long. A schedule
+// writes a long pause as one deviation with a count, such as "g1#3:g2*4".
 const longPause = fewDeviations + 1
 
-// compact returns an equivalent of a recorded schedule, in which each long pause is one deviation. Pauses may
-// overlap, because only the order of the deviations at one position matters to a replay.
+// compact returns an equivalent of a recorded schedule, in which each long pause is one deviation. Merging is safe
+// even if the deviations of two pauses alternate, because a replay depends only on the order of the deviations
+// that have the same position.
 func (s schedule) compact() (compacted schedule) {
 	remaining := s.byPosition()
 	alreadyMerged := map[position]int{}
@@ -35,7 +38,10 @@ func (s schedule) byPosition() map[position]schedule {
 	return groups
 }
 
-// mergeLeading returns one deviation that stands for as many as possible of the first deviations at a position.
+// mergeLeading returns one deviation that stands for the first deviations of s, which must all have the same
+// position. It merges the longer of two series: the leading deviations that all choose the same goroutine, or
+// those that all choose whichever goroutine is next. If both series are shorter than longPause, it returns the
+// first deviation unchanged.
 func mergeLeading(s schedule) deviation {
 	merged := s[0]
 	same, next := 0, 0
@@ -69,9 +75,10 @@ func (s schedule) isLongPause() bool {
 	return len(s) >= longPause || slices.ContainsFunc(s, func(d deviation) bool { return d.repeats > 0 })
 }
 
-// withOtherPauses returns variants of a schedule with long pauses: one in which they last a single turn, and
-// two in which they last as long as a random schedule could make them. Of those two, the first gives all the
-// lost turns of a pause to one goroutine, and the second to whichever is next.
+// withOtherPauses returns three variants of a schedule, or nil if it has no long pause. In the first variant, each
+// long pause lasts a single turn. In the other two, each lasts as long as a random schedule could make it. The
+// second variant gives all the lost turns of a pause to one goroutine, and the third gives each to whichever
+// goroutine is next.
 func (s schedule) withOtherPauses() []schedule {
 	groups := s.byPosition()
 	var short, long, longWithNext schedule

@@ -5,15 +5,18 @@ import (
 	"slices"
 )
 
-// Before simtest.Node probes a plugin's limiter, it yields many times, so that the plugin's goroutines can finish their
-// work. The test's author has not asked for those steps, so they must not change the test's outcome by their number.
-// They count neither towards Options.MaxSteps, nor towards firing a timer, nor towards the budget of fine schedules.
+// At the end of a schedule, simtest.Node calls a plugin's limiter to check that no permit was lost. Before that,
+// it yields many times, so that the plugin's goroutines can finish their work. The test's author has not asked for
+// the resulting steps, so their number must not change the test's outcome. They are therefore "free": they count
+// neither towards Options.MaxSteps, nor towards firing a timer, nor towards the budget of fine schedules.
 
-// maxPluginTurnSteps is how many such steps are free. Later ones count, so that an endless chain of new goroutines,
-// which never gives the turn back to the body, is still reported as a livelock.
+// maxPluginTurnSteps is the most steps that are free while simtest.Node yields to a plugin. Later steps count
+// towards Options.MaxSteps. A plugin could start an endless chain of new goroutines, so that the body never runs
+// again, and that must still be reported as a livelock.
 const maxPluginTurnSteps = 100_000
 
-// isPluginsTurn reports whether the body is at one of those yields, and the next step is therefore free.
+// isPluginsTurn reports whether the test body is parked in simtest's yieldToPlugin, and fewer than
+// maxPluginTurnSteps steps have been free. The next step is then run with [execution.runForFree].
 func (x *execution) isPluginsTurn() bool {
 	if x.setups == 0 || x.bodyReturned() || x.pluginTurnSteps >= maxPluginTurnSteps {
 		return false
@@ -23,7 +26,8 @@ func (x *execution) isPluginsTurn() bool {
 	return body.Op == opYield && slices.ContainsFunc(x.sites.of(body.record).frames, yieldsToPlugin)
 }
 
-// runForFree is like [execution.run], but leaves the step and the choices of its selects out of the counts.
+// runForFree is like [execution.run], but the step counts neither towards Options.MaxSteps nor towards firing a
+// timer. Nor do the entries that its selects add to x.steps.
 func (x *execution) runForFree(s step) {
 	counted, busy, before := x.countedSteps(), x.clock.busySteps, len(x.steps)
 	x.run(s)

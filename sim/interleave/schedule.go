@@ -53,10 +53,12 @@ type position struct {
 type deviation struct {
 	at      position
 	instead choice
-	// repeats is how many more times the deviation applies. A goroutine that pauses keeps its position, and is
-	// passed over whenever its turn comes. "g1#3:g2*50" has 49 repeats.
+	// repeats is how many more times the deviation applies after the first: "g1#3:g2*50" has 49 repeats. A
+	// deviation can apply again because the paused goroutine takes no step, and so has the same position at its
+	// next turn.
 	repeats int
-	// isNext is true if instead was the same as theNext when the deviation was recorded.
+	// isNext is true if the recorded choice was the one that follows the default in round-robin order.
+	// [schedule.compact] can then write it as theNext.
 	isNext bool
 }
 

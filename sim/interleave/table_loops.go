@@ -14,9 +14,9 @@ func (s step) action() action { return action{s.site, s.op, s.took} }
 // startsGoroutine reports whether s is the first step of its goroutine.
 func (s step) startsGoroutine() bool { return s.op == opStart || s.op == opTimer || s.op == opStopped }
 
-// spawnedByLoops returns the goroutines that each count as one iteration of a loop, with the place where they
-// start. These are the goroutines of timers, as when an AfterFunc sets itself again, and those of which more
-// than maxOccurrences start at one place.
+// spawnedByLoops finds the goroutines that are really the iterations of one loop, and maps each to the site at
+// which it starts. Two kinds qualify. One is every goroutine that a timer starts, as when an AfterFunc sets itself
+// again. The other is every goroutine from a site that starts more than maxOccurrences goroutines.
 func spawnedByLoops(steps []step) map[*thread]*site {
 	starts := map[*site]int{}
 	for _, s := range steps {
@@ -33,7 +33,9 @@ func spawnedByLoops(steps []step) map[*thread]*site {
 	return spawned
 }
 
-// loopStep is an action of one goroutine, or of any goroutine that a loop starts at one place.
+// loopStep is the key by which [collapseLoops] recognizes a repetition: an action, and the goroutine that took it.
+// The goroutines that [spawnedByLoops] maps to one site count as a single goroutine. For them, by is nil and
+// spawnedAt is that site.
 type loopStep struct {
 	action
 	by        *thread
@@ -79,8 +81,9 @@ func collapseLoops(rows []row, steps []step) []row {
 	return markEssential(withGaps(rows, keep))
 }
 
-// markEssential protects the rows of each action that has at most maxOccurrences of them. An action can still
-// have more rows if many goroutines run the same code, or if a loop is preempted too often to be collapsed.
+// markEssential protects the rows of each action that appears in at most maxOccurrences rows, so that they stay
+// when the table is shortened. Even after [collapseLoops], an action can appear more often: many goroutines may
+// run the same code, or a loop may be preempted too often to be collapsed.
 func markEssential(rows []row) []row {
 	occurrences := map[action]int{}
 	for _, r := range rows {

@@ -48,7 +48,8 @@ func (x *execution) deadlockBesideTicks() failure {
 	return failure{kind: deadlock, text: text, steps: withoutTicks(x.steps, x.ticks())}
 }
 
-// wakesInSecondHalf returns, for each goroutine, the waits from which it woke in that half, in order.
+// wakesInSecondHalf returns, for each goroutine, the sites at which it woke during the second half of the
+// schedule, in order.
 func (x *execution) wakesInSecondHalf() map[*thread][]*site {
 	wakes := map[*thread][]*site{}
 	for _, s := range x.steps[x.halfway:] {
@@ -71,13 +72,15 @@ func (x *execution) tickingStateOf(t *thread, wakes []*site) waitState {
 	return waitState{keepsWaking, at.String() + at.listFrames("called by", at.callers())}
 }
 
-// ticks reports for each step whether it is a tick, that is, part of what goes on forever. A tick is a move of
-// the clock, or an action that recurs in the second half of the schedule and is taken by an endless goroutine.
-// A goroutine is endless if it runs in that half and has not ended, or if its start recurs there.
+// ticks reports for each step whether it is a tick: a part of the activity that repeats forever. Every move of the
+// clock is a tick. So is a step of an endless goroutine, if its [action] recurs in the second half of the
+// schedule. A goroutine is endless if it runs in the second half and has not ended. It also counts as endless if
+// goroutines keep starting at the same site in that half.
 //
-// The polls of a goroutine that finally gets its permit and ends are thus no ticks, although another goroutine
-// still polls at the same line. Nor is what an endless goroutine does only once. Nor is a step out of the default
-// order: a loop that resumes after a preemption can overwrite what another goroutine has just stored.
+// Three kinds of steps are not ticks, and so stay in the report. The first are the polls of a goroutine that
+// finally gets its permit and ends, even if another goroutine still polls at the same line. The second are the
+// actions that an endless goroutine takes only once. The third are the steps outside the default order, because a
+// loop that resumes after a preemption can overwrite what another goroutine has just stored.
 func (x *execution) ticks() []bool {
 	occurrences := map[action]int{}
 	for _, s := range x.steps[x.halfway:] {
@@ -101,7 +104,7 @@ func (x *execution) ticks() []bool {
 // a tick, the ticks before and after it stay visible too.
 func withoutTicks(steps []step, isTick []bool) []step {
 	steps = slices.Clone(steps)
-	shown := 0 // shown is the end of the last such consecutive steps that were not all ticks.
+	shown := 0 // shown is the index after the last step that must stay visible.
 	for first := 0; first < len(steps); {
 		end := first + 1
 		for end < len(steps) && steps[end].by == steps[first].by {
@@ -116,9 +119,10 @@ func withoutTicks(steps []step, isTick []bool) []step {
 	return steps[:shown]
 }
 
-// labelTicks labels a series of ticks, if the clock moves several times in it. The label begins with the first
-// move. If the next step deviates from the default order, the label ends with the last move, so that the table
-// shows which goroutine was preempted.
+// labelTicks gives a series of ticks a group label, so that the table shows them as one row. It does nothing
+// unless the clock moves at least twice in the series. The labelled steps begin at the clock's first move. next is
+// the step after the series. If it deviates from the default order, the labelled steps end at the clock's last
+// move, so that the table shows which goroutine was preempted.
 func labelTicks(ticks []step, next step) {
 	var moves []int
 	for i, s := range ticks {

@@ -66,8 +66,9 @@ func (w *watchdog) forget() {
 	w.result = nil
 }
 
-// log has the test's goroutine log a line, and waits for that. If the exploration logged it itself, a blocked
-// standard output would look like a hang, and an abandoned exploration could log after the end of its test.
+// log passes a line to the goroutine in [watchdog.watch], and waits until that goroutine has logged it. The
+// exploring goroutine must not call t.Log itself. A blocked standard output would then look like a hang, and an
+// exploration that the watchdog has abandoned could log after its test has ended.
 func (w *watchdog) log(line string) {
 	w.lines <- line
 	<-w.logged
@@ -82,8 +83,9 @@ func (w *watchdog) watch(t testing.TB, explore func() result) result {
 	done := make(chan result, 1)
 	go func() { done <- explore() }()
 
-	// Count ticks instead of setting a deadline, so that time in which the process is suspended is not
-	// taken for a hang. They are short, so that a process that seldom gets a processor misses most of them.
+	// Count ticks instead of setting a deadline, so that time in which the process is suspended is not taken for a
+	// hang. The interval is short, so that a process that seldom gets CPU time misses most ticks, and is not taken
+	// to hang either.
 	const tick = 20 * time.Millisecond
 	const hangTicks = int(hangSeconds * time.Second / tick)
 	ticks := time.Tick(tick)
