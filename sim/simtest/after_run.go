@@ -15,7 +15,8 @@ import (
 // stopped reports whether [Run] has stopped the cluster.
 func (c *Cluster) stopped() bool { return c.player().Stopped() }
 
-// rejectAfterRun fails the test if the cluster has stopped. If it returns true, the call must return at once.
+// rejectAfterRun fails the test if [Run] has already stopped the cluster, and reports whether it has. call is the
+// name of the calling method, for the message. If the result is true, that method must return at once.
 func (c *Cluster) rejectAfterRun(call string) bool {
 	if !c.stopped() {
 		return false
@@ -25,11 +26,12 @@ func (c *Cluster) rejectAfterRun(call string) bool {
 	return true
 }
 
-// failAfterRun fails the test that has called [Run], and ends it if that test is the caller.
+// failAfterRun reports that a method of the cluster was called after [Run] had stopped the cluster. It fails the
+// test that called Run. If the method was called on that test's own goroutine, it also ends the test.
 //
-// The caller can also be another test, such as a parallel subtest that reads the counters. FailNow would
-// then make package testing end the process, so failAfterRun returns. The failed call must then return a
-// value that its caller can use without a panic.
+// The method can also be called by another test, such as a parallel subtest that reads the counters. Calling
+// FailNow there would make package testing end the process, so failAfterRun returns instead, up to maxLateCalls
+// times. The method must then return a value that its caller can use without a panic.
 func (c *Cluster) failAfterRun(err error) {
 	c.t.Helper()
 	caller := goroutineName()
@@ -43,12 +45,14 @@ func (c *Cluster) failAfterRun(err error) {
 	}
 }
 
-// maxLateCalls is how many failed calls of another goroutine return. One that makes more is taken to poll for
-// a value that will never come, and is ended all the same.
+// maxLateCalls is how often [Cluster.failAfterRun] returns to a goroutine other than the test's own. A goroutine
+// that makes more calls is probably polling for a value that will never come, so it is ended with FailNow after
+// all.
 const maxLateCalls = 100
 
-// reportLateCall fails the test of [Run]. If that has completed, Errorf fails its parents, and then panics.
-// A top-level test has no parent that would print the message.
+// reportLateCall fails the test that called [Run]. If that test has already completed, its Errorf fails the parent
+// tests and then panics. reportLateCall recovers from that panic. It then prints the message to standard error,
+// because a top-level test has no parent that would print it.
 func (c *Cluster) reportLateCall(err error) {
 	c.t.Helper()
 	defer func() {

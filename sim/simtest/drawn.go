@@ -8,7 +8,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// drawnLine returns the line that says what a seed draws for the steps of a file, or "" if nothing.
+// drawnLine returns a line with the values that a seed chooses for a file's steps, such as "steps.2.at=2.013s". It
+// returns "" if the steps leave nothing to chance.
 func drawnLine(f *scenario.File, seed uint64) string {
 	_, drawn := f.ForSeed(seed)
 	if drawn == nil {
@@ -17,7 +18,9 @@ func drawnLine(f *scenario.File, seed uint64) string {
 	return "\trandom values that this seed chose: " + strings.Join(drawn, ", ") + "\n"
 }
 
-// logIneffectiveFaults logs the faults of a drawn file that had no effect, since they get no warning.
+// logIneffectiveFaults logs each fault that had no effect, or could not start, with the random values that the
+// seed chose. The result has only a note for such a fault, and no warning, so the test would otherwise not mention
+// it.
 func logIneffectiveFaults(t TB, r *result.Result) {
 	t.Helper()
 	for _, note := range r.Notes {

@@ -19,7 +19,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/shrink"
 )
 
-// failFile has the smallest form of a test's last failure.
+// failFile is the file in which [Explore] saves a test's latest failure, as a shrunk scenario with its failing
+// schedule. Later runs of the test explore that file first.
 type failFile struct {
 	path    string
 	heading string // the first line, which identifies the scenario
@@ -38,7 +39,9 @@ func (o *Exploration) failFile(test string, f *scenario.File) failFile {
 	}
 }
 
-// again explores the fail file, if there is one, and returns a message if it fails or the test's time is up.
+// again explores the fail file, unless it is missing or belongs to another scenario. own is the test's current
+// scenario. again returns a message if the saved failure recurs, or if go test is about to time out. It deletes
+// the file if the failure no longer occurs.
 func (x failFile) again(t TB, own *scenario.File, o explore.Options, failOnExpected bool) (*result.Result, string, error) {
 	text, err := os.ReadFile(x.path)
 	if errors.Is(err, os.ErrNotExist) || err == nil && !strings.HasPrefix(string(text), x.heading) {
@@ -48,11 +51,14 @@ func (x failFile) again(t TB, own *scenario.File, o explore.Options, failOnExpec
 	if err != nil {
 		return nil, "", fmt.Errorf("cannot read the file in which an earlier run saved its failure; fix or delete it: %w", err)
 	}
-	if failure.OfExpectation() { // Version 0.1.0 shrank such scenarios too, often to one that always fails.
+	// If an expectation failed, explore the test's own scenario instead of the saved one. Version 0.1.0 shrank the
+	// scenario for such failures too, often so far that the expectation could never hold again.
+	if failure.OfExpectation() {
 		f = own
 	}
 
-	// The exploration must also end soon after another failure than the saved one.
+	// Use stopAfterFailure too, because shrink.Again stops only at the saved failure, and f may now fail in
+	// another way.
 	o.Profile, o.Path, o.Set = "", "", nil // These describe the test's scenario, and not f.
 	o, end := stopAfterFailure(f, o, failOnExpected)
 	r, found, err := shrink.Again(f, failure, o)
@@ -81,8 +87,8 @@ func (x failFile) write(text []byte) error {
 	return os.WriteFile(x.path, append([]byte(x.heading), text...), 0o666)
 }
 
-// keep writes the smallest form of a failure, and returns a message with its path. If ctx ends first,
-// because go test is about to time out, it writes the failure as it was found.
+// keep shrinks the failure in r, saves it in the fail file, and returns a message with the file's path. If ctx
+// ends first, because go test is about to time out, it writes the failure as it was found.
 func (x failFile) keep(ctx context.Context, f *scenario.File, r *result.Result, limit time.Duration) string {
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -95,7 +101,9 @@ func (x failFile) keep(ctx context.Context, f *scenario.File, r *result.Result, 
 	if isLate {
 		small, err = unshrunk(f, r)
 	}
-	if errors.Is(err, shrink.ErrNothing) { // such as an outcome that should be possible
+	// There is nothing to save if no single schedule shows the failure, as when an outcome that should be possible
+	// has never occurred.
+	if errors.Is(err, shrink.ErrNothing) {
 		return ""
 	}
 	if err == nil {

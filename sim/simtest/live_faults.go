@@ -13,36 +13,37 @@ import (
 type (
 	// LiveStatus is what wlmsim ctl status shows: the Leader, the Nodes and the Faults in force.
 	LiveStatus = control.Status
-	// LiveNode has a node's Name, URL and State. While it runs, it also has the Published and
-	// Notified versions of the cluster state, its Groups and the Buckets in use.
+	// LiveNode is the status of one node: its Name, URL and State. For a running node, it also has the versions of
+	// the cluster state that the node has Published and of which it has Notified its listeners, the node's Groups,
+	// and the Buckets in use.
 	LiveNode = control.NodeStatus
 )
 
 // Status returns the current state of the cluster.
 func (c *LiveCluster) Status() *LiveStatus { return c.control.Status(context.Background()) }
 
-// Stop makes a node leave the cluster and shut down, like the step leave. In all fault methods of
+// Stop makes a node leave the cluster and shut down, like the scenario step "leave". In all fault methods of
 // LiveCluster, node is a name, "leader" or "all", and the test fails if the fault cannot be injected.
 func (c *LiveCluster) Stop(node string) {
 	c.t.Helper()
 	c.command("stop", control.Request{Node: node})
 }
 
-// Kill ends a node at once, like the step crash.
+// Kill ends a node at once, like the scenario step "crash".
 func (c *LiveCluster) Kill(node string) {
 	c.t.Helper()
 	c.command("kill", control.Request{Node: node})
 }
 
-// Start restarts a node with its data and its URL. It waits up to 30 seconds for the node to
-// catch up, unless it is partitioned from most voters or those are down. A node that is not
+// Start restarts a node with its data and its URL. It waits up to 30 seconds for the node to catch up, unless it
+// cannot reach a majority of the voting nodes, because of a partition or because they are down. A node that is not
 // ready by then does not fail the test: check its State in [LiveCluster.Status].
 func (c *LiveCluster) Start(node string) {
 	c.t.Helper()
 	c.command("start", control.Request{Node: node})
 }
 
-// Pause suspends a node, like the step pause. It returns an ID for [LiveCluster.Heal].
+// Pause suspends a node, like the scenario step "pause". It returns an ID for [LiveCluster.Heal].
 func (c *LiveCluster) Pause(node string) string {
 	c.t.Helper()
 	return c.command("pause", control.Request{Node: node})
@@ -68,8 +69,8 @@ func (c *LiveCluster) Hold(node string, step probe.Step) string {
 	return c.command("hold", control.Request{Node: node, Step: step})
 }
 
-// Heal ends some partitions, slow links, pauses and holds, or without IDs all. It restarts no node.
-// It does nothing once the cluster is gone.
+// Heal ends the partitions, slow links, pauses and holds with the given IDs. Without IDs, it ends all of them. It
+// restarts no node. It does nothing once the cluster is gone.
 func (c *LiveCluster) Heal(ids ...string) {
 	c.t.Helper()
 	if c.closed.Load() {

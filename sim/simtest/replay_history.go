@@ -6,15 +6,16 @@ import (
 	"sync"
 )
 
-// runHistory is what the runs of one test, as in a loop over seeds, know of each other. A test only says
-// whether it has failed, not when, so a failure belongs to the last run that began before it.
+// runHistory decides which run a failure belongs to, if one test calls Run or Explore several times, as in a loop
+// over seeds. A test only says whether it has failed, and not when. So a failure is attributed to the last run
+// that began before the failure was noticed.
 type runHistory struct {
 	mu sync.Mutex
 	// pending has the replay commands of the runs that have passed since the last one began.
 	pending []string
-	passed  int  // the runs that have ever been pending
-	blamed  bool // a failure has got its replay command
-	advised bool // the test has been told why later runs get none
+	passed  int  // the number of runs that have passed so far
+	blamed  bool // A replay command has been printed for a failure.
+	advised bool // The test's log has said why later failures get no replay command.
 }
 
 // histories maps a test to its *runHistory until the test ends. A TB has no place for such a value.
@@ -68,16 +69,18 @@ func (h *runHistory) resolvePending(t TB) {
 	}
 }
 
-// blame records that a failure has got the replay command of its run.
+// blame records that the caller prints a replay command for a failure, and drops the pending commands of other
+// runs.
 func (h *runHistory) blame() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.blamed, h.pending = true, nil
 }
 
-// explainUnknown is for a run that may have passed or not, because the test had failed before. It gets
-// a replay command unless an earlier run is known to have failed. It then gets only a line, which
-// shows which of the test's errors are its own.
+// explainUnknown is called after a run that began when the test had already failed. There is then no way to tell
+// whether an assertion has failed during this run too. If no replay command has been printed yet, explainUnknown
+// prints the command for this run. Otherwise it only logs that the run has ended, so that a reader can see which
+// of the test's errors belong to which run.
 func (h *runHistory) explainUnknown(t TB, run, replay string) {
 	t.Helper()
 	h.mu.Lock()
