@@ -8,8 +8,8 @@ import (
 // Kind is the kind of an [Error].
 type Kind int
 
-// The kinds. The first cause counts: if a panic leaves goroutines behind, the kind is
-// Panicked.
+// These are the kinds of [Error]. If several apply, the earliest cause counts: if a panic leaves goroutines
+// behind, the kind is Panicked.
 const (
 	// Deadlocked: the function did not return, all goroutines are blocked, and there is
 	// no timer.
@@ -93,8 +93,8 @@ func (e *Error) Unwrap() error {
 	return err
 }
 
-// refusal returns the kind for a panic of synctest while the function had not returned.
-// Its errors have no exported types, so the text has to do.
+// refusal returns the kind of failure if synctest has panicked with value before the function ended. It goes by
+// the text of the value, because synctest's errors have no exported types.
 func refusal(value any) Kind {
 	text := fmt.Sprint(value)
 	switch {

@@ -12,9 +12,9 @@ type Goroutine struct {
 	// State is what the goroutine waits for, in the words of the runtime, such as
 	// "select" or "chan receive".
 	State string
-	// Entry is the function that the goroutine was started with. At is the innermost
-	// function in which it is blocked, and Line its file and line. Both leave out
-	// functions of the standard library that start goroutines or wait.
+	// Entry is the function that the goroutine was started with. At is the innermost function in which it is
+	// blocked, and Line is that function's file and line. Entry and At both skip the standard library's functions
+	// for starting goroutines and for waiting.
 	Entry    string
 	At, Line string
 }
@@ -24,9 +24,9 @@ func (g Goroutine) String() string {
 	return fmt.Sprintf("goroutine %d: %s, blocked in %s (%s): %s", g.ID, g.Entry, g.At, g.Line, g.State)
 }
 
-// Goroutines returns the goroutines of the bubble with an [ID], or for 0 those of all bubbles, in
-// the order of their start. It leaves out those that this package and package testing started,
-// and stops the process for as long as a dump of all stacks takes.
+// Goroutines returns the goroutines of the bubble with the given [ID], in the order of their start. If id is 0, it
+// returns those of all bubbles. It leaves out the goroutines that this package and package testing use to run a
+// bubble. It stops the whole process while it dumps all stacks.
 func Goroutines(id uint64) []Goroutine {
 	var found []Goroutine
 	for _, g := range stackdump.All() {

@@ -10,10 +10,10 @@ import (
 // Gap is the number of blanks between two columns.
 const Gap = 2
 
-// leastWrapped is how narrow a column may get by wrapping.
+// leastWrapped is the smallest width to which [Lines] wraps a column.
 const leastWrapped = 20
 
-// colour matches the sequences that begin and end a colour.
+// colour matches the ANSI escape sequences that turn a colour on or off.
 var colour = regexp.MustCompile("\x1b\\[[0-9;]*m")
 
 var condition = func() *runewidth.Condition {
@@ -22,7 +22,7 @@ var condition = func() *runewidth.Condition {
 	return c
 }()
 
-// Width returns how many places a text takes in a terminal.
+// Width returns how many character cells a text takes in a terminal. Colour sequences take none.
 func Width(text string) int {
 	if strings.Contains(text, "\x1b") {
 		text = colour.ReplaceAllString(text, "")
@@ -30,7 +30,7 @@ func Width(text string) int {
 	return condition.StringWidth(text)
 }
 
-// Pad puts blanks behind a text until it takes so many places.
+// Pad appends spaces to a text until its [Width] is at least width.
 func Pad(text string, width int) string {
 	return text + strings.Repeat(" ", max(0, width-Width(text)))
 }
@@ -49,9 +49,9 @@ func Widths(rows [][]string) []int {
 	return widths
 }
 
-// Lines returns rows as lines with aligned columns, each of which begins with a
-// gap. Where lines would be wider than most, the cells of the widest column are
-// wrapped; 0: nothing is wrapped.
+// Lines formats rows as lines with aligned columns. Each column, including the first, is preceded by [Gap] spaces.
+// If the lines would be wider than most, the cells of the widest column are wrapped. If most is 0, nothing is
+// wrapped.
 func Lines(rows [][]string, most int) []string {
 	widths := Widths(rows)
 	widest, total := 0, 0
@@ -76,8 +76,8 @@ func Lines(rows [][]string, most int) []string {
 	return lines
 }
 
-// wrapColumn returns rows with more rows below those whose cell in a column is
-// wider than most.
+// wrapColumn wraps the cells of one column to the width most. Each further line of a cell becomes a new row, whose
+// other cells are empty.
 func wrapColumn(rows [][]string, column, most int) [][]string {
 	var all [][]string
 	for _, row := range rows {
@@ -97,8 +97,8 @@ func wrapColumn(rows [][]string, column, most int) [][]string {
 	return all
 }
 
-// Wrap breaks a text at blanks into lines that take up to most places. There is
-// at least one.
+// Wrap breaks a text at spaces into lines whose [Width] does not exceed most. A longer word gets a line of its
+// own. The result has at least one line.
 func Wrap(text string, most int) []string {
 	if Width(text) <= most {
 		return []string{text}
@@ -114,8 +114,8 @@ func Wrap(text string, most int) []string {
 	return lines
 }
 
-// Indent wraps each line of a text, so that with what comes before it takes up
-// to most places, and puts by before every line but the first.
+// Indent wraps each line of a text, and puts the prefix by before every line but the first. It wraps so that the
+// prefix and a line together are no wider than most.
 func Indent(text, by string, most int) string {
 	var lines []string
 	for line := range strings.SplitSeq(strings.TrimRight(text, "\n"), "\n") {

@@ -2,22 +2,24 @@ package exact
 
 import "math/rand"
 
-// Options say more about a run; the zero value is what is meant to be used.
+// Options configure a run. The zero value is the usual choice.
 type Options struct {
-	// Shuffle lets a seeded coin decide whether a goroutine that becomes ready
-	// runs next or waits in the queue: more orders, for hunting. Only with
-	// Enabled.
+	// Shuffle makes a seeded random choice whenever a goroutine becomes ready and would run next: it either does,
+	// or goes to the back of the run queue. That gives more varied schedules, which helps to find races. Shuffle
+	// has no effect unless [Enabled] is true.
 	Shuffle bool
 }
 
-// Begin makes what is random in the process follow from the seed, until End.
-// It is called outside any bubble, before the run's own is entered. With
-// Enabled, runs take turns: Begin waits until the run of another goroutine has
-// ended, and panics if the caller's own has not. Inside a bubble, where no run
-// can start, Begin and End then do nothing.
-// Otherwise runs may stand side by side, but share the global source of
-// math/rand, from which raft and memberlist draw; that source follows from the
-// seed only in a program with "//go:debug randseednop=0".
+// Begin makes the randomness in the process depend on the seed, until [End] is called. Call it before entering the
+// run's bubble.
+//
+// In the deterministic build (see [Enabled]), only one run can be in progress. Begin waits until another
+// goroutine's run has ended. It panics if the calling goroutine has not ended its own previous run. Inside a
+// bubble, where no run can start, Begin and End do nothing.
+//
+// In the normal build, runs can be concurrent, and Begin only seeds the global source of math/rand. Raft and
+// memberlist use that source, and all runs share it. Seeding it works only in a program with "//go:debug
+// randseednop=0".
 func Begin(seed uint64, o Options) { switchOn(seed, o) }
 
 func seedGlobalSource(seed uint64) {
@@ -25,8 +27,8 @@ func seedGlobalSource(seed uint64) {
 	rand.Seed(int64(seed))
 }
 
-// End is called after Begin, when the run's bubble has been left. It gives the
-// process back what Begin took.
+// End ends the run that [Begin] has started. Call it after leaving the run's bubble. In the deterministic build,
+// it restores GOMAXPROCS and the settings of the garbage collector, and lets the next run begin.
 func End() { switchOff() }
 
 // Randomize makes the random numbers outside of Begin and End differ between processes, as

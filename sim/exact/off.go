@@ -2,7 +2,7 @@
 
 package exact
 
-// Enabled tells whether the program was built with the overlay and the tag.
+// Enabled reports whether this is the deterministic build, which has the overlay and the build tag "exact".
 const Enabled = false
 
 func switchOn(seed uint64, _ Options) { seedGlobalSource(seed) }

@@ -5,7 +5,8 @@ import _ "embed"
 //go:embed fine.go.txt
 var fineInRuntime string
 
-// fine returns the layer that fine schedules need. It edits the result of [isolation].
+// fine returns the layer for the fine schedules of package interleave: random schedules that also preempt inside
+// the standard library, and vary the order of maps. It edits the result of [isolation].
 func fine() layer {
 	added := map[string]string{
 		"runtime/wlmsim_fine.go":          fineInRuntime,
@@ -21,7 +22,8 @@ func fine() layer {
 		}},
 		{"internal/sync/hashtriemap.go", []edit{before("if !yield(e.key, e.value) {", "wlmsimRangeOver(abi.TypeOf(e.key));")}},
 		{"context/context.go", []edit{{"wlmsimOrdered(c.children)", "wlmsimShuffled(wlmsimOrdered(c.children))", 1}}},
-		// The controller does not know the lock of a file, so a file reports before it takes that lock.
+		// Make each file operation a preemption point before it takes the file's internal lock. The scheduler of
+		// package interleave does not track that lock, so it must not pause a goroutine that holds it.
 		{"os/file_posix.go", []edit{
 			after("checkValid(op string) error {", "wlmsimFileOp();"),
 			after("func (f *File) Close() error {", "wlmsimFileOp();"),
