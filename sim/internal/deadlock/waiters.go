@@ -21,8 +21,8 @@ func (w *Watch) Goroutines() []string {
 	return linesOf(slices.DeleteFunc(bubble.Goroutines(w.bubble.Load()), active))
 }
 
-// describe lists the waiters for mutexes, then the other suspects. If there are none, it lists the
-// goroutines that fallback selects.
+// describe returns a line for each goroutine that waits for a mutex, and then for each that [suspect] selects. If
+// there is neither kind, it lists the goroutines that fallback selects.
 func describe(all []bubble.Goroutine, fallback func(bubble.Goroutine) bool) string {
 	irrelevant := func(g bubble.Goroutine) bool { return !waitsForMutex(g) && !suspect(g) }
 	shown := slices.DeleteFunc(slices.Clone(all), irrelevant)
@@ -73,7 +73,8 @@ func suspect(g bubble.Goroutine) bool {
 		"sim/bubble.", "sim/explore.", "sim/world.", "sim/netsim.", "sim/internal/player.", "sim/internal/load.")
 	idle := g.At == g.Entry && hasPrefix(g.State, "select", "sleep", "chan receive") ||
 		hasPrefix(name, "sim/node.(*Node).await", "cluster/replica.(*transport).sleep")
-	// An iterator waits for its caller, or the caller for it. If that side is stuck, it is listed itself.
+	// Ignore an iter.Pull iterator that waits for its caller, and a caller that waits for its iterator. If the
+	// other side is stuck, that side is listed instead.
 	inIterator := hasPrefix(g.State, "coroutine")
 	return !library && !simulator && !idle && !inIterator && !active(g)
 }

@@ -12,8 +12,9 @@ var (
 	holder  atomic.Pointer[string] // ID of the goroutine that has called Take, or nil
 )
 
-// Take waits until nobody else has the turn or shares it. In a bubble it does nothing, and returns false.
-// It panics if the calling goroutine already has the turn, since it would wait for itself.
+// Take waits until no other goroutine has the turn or shares it, and then takes it until [End] is called. In a
+// bubble it does nothing, and returns false. It panics if the calling goroutine already has the turn, since it
+// would wait for itself.
 func Take() bool {
 	id, inBubble := caller()
 	if inBubble {
@@ -37,8 +38,9 @@ func End(cleanUp func()) {
 	process.Unlock()
 }
 
-// Share waits until nobody has the turn, and keeps [Take] waiting until release is called. The caller must
-// not call Share or Take again before that. In a bubble it does nothing. It panics like Take.
+// Share waits until nobody has the turn, and keeps [Take] waiting until release is called. The caller must not
+// call Share or Take again before that. In a bubble it does nothing. Like Take, it panics if the calling goroutine
+// has the turn.
 func Share() (release func()) {
 	id, inBubble := caller()
 	if inBubble {
@@ -55,8 +57,8 @@ func requireNotHolder(id string) {
 	}
 }
 
-// caller reads the first line of the calling goroutine's stack, such as "goroutine 7 [running, synctest
-// bubble 3]:". Go offers neither fact in another way.
+// caller returns the ID of the calling goroutine, and whether it is in a bubble. It reads both from the first line
+// of the goroutine's stack, such as "goroutine 7 [running, synctest bubble 3]:", because Go has no API for either.
 func caller() (id string, inBubble bool) {
 	var stack [256]byte
 	header, _, _ := strings.Cut(string(stack[:runtime.Stack(stack[:], false)]), "\n")

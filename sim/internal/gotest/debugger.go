@@ -13,8 +13,9 @@ var (
 	debuggerName = regexp.MustCompile(`^(dlv|gdb|lldb)`)
 )
 
-// UnderDebugger reports whether a debugger controls this process. Only Linux can tell. Elsewhere, it
-// assumes so if the binary is not optimized, as debuggers build it, and go test has not started it.
+// UnderDebugger reports whether a debugger controls this process. Only on Linux can it know that. On other systems
+// it assumes a debugger if the binary was built without optimizations, as debuggers do, and was not started by go
+// test.
 func UnderDebugger() bool {
 	status, _ := os.ReadFile("/proc/self/status") // Other systems have no such file.
 	tracer := tracerLine.FindSubmatch(status)

@@ -44,8 +44,9 @@ func RebuiltEnv() []string {
 	return nil
 }
 
-// namedFiles returns the Go files on a command line of go test, which stand next to each other and are
-// all in the test's directory. A later file is an argument of the test.
+// namedFiles returns the base names of the Go files that a go test command line names in place of a package. Those
+// files are consecutive arguments, and are all in the test's directory. A Go file that comes later on the line is
+// an argument for the test itself, and is left out.
 func namedFiles(words []string) (files []string) {
 	for _, word := range words {
 		if strings.HasSuffix(word, ".go") && !strings.HasPrefix(word, "-") {

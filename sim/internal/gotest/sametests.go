@@ -10,9 +10,9 @@ import (
 	"strings"
 )
 
-// CheckSameTests returns an error unless another build of this test binary has all of its tests,
-// benchmarks, fuzz targets and examples. They can differ for many reasons that a binary does not record,
-// such as an overlay, the environment of the first build, or a change of the source.
+// CheckSameTests returns an error unless the binary at the path rebuilt has all the tests, benchmarks, fuzz
+// targets and examples of the running test binary. Two builds can differ for many reasons that a binary does not
+// record, such as an overlay, the environment of the first build, or a change of the source.
 func CheckSameTests(rebuilt string) error {
 	own, err := os.Executable()
 	if err != nil {
@@ -38,8 +38,9 @@ var testName = regexp.MustCompile(`^(?:_test)?\.((?:Test|Benchmark|Fuzz|Example)
 
 // testsIn returns the names of the test functions of this package in a binary.
 //
-// Running the binary with -test.list would also run its TestMain, with whatever that sets up. But for
-// stack traces, every Go binary has the names of its functions between NUL bytes, even a stripped one.
+// It searches the file for the names, because running the binary with -test.list would also run its TestMain, with
+// whatever that sets up. Every Go binary, even a stripped one, keeps the names of its functions for stack traces,
+// separated by NUL bytes.
 func testsIn(binary string) ([]string, error) {
 	content, err := os.ReadFile(binary)
 	if err != nil {

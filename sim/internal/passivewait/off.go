@@ -2,8 +2,9 @@
 
 package passivewait
 
-// Enter makes the calling goroutine the observer.
+// Enter does nothing in the normal build. In the deterministic build, it makes the calling goroutine the observer,
+// whose waits do not change the run.
 func Enter() {}
 
-// Leave makes the observer an ordinary goroutine again.
+// Leave undoes [Enter], and so does nothing in the normal build.
 func Leave() {}

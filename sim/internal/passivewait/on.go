@@ -4,12 +4,13 @@ package passivewait
 
 import _ "unsafe" // for go:linkname
 
-// This function is in the overlay.
+// observe is defined in the runtime by the build overlay; see package sim/exact/overlay.
 //
 //go:linkname observe runtime.wlmsimObserve
 func observe(on bool)
 
-// Enter makes the calling goroutine the observer.
+// Enter makes the calling goroutine the observer: until [Leave], its timers and selects do not change the order of
+// the run's other events.
 func Enter() { observe(true) }
 
 // Leave makes the observer an ordinary goroutine again.

@@ -10,14 +10,14 @@ import (
 
 // Row is what one thread did in one step, or in several.
 type Row struct {
-	First, Last int    // step numbers
-	Mark        string // shown left of the threads
-	Thread      string // "": none
+	First, Last int    // the numbers of the row's first and last step
+	Mark        string // a marker, such as part of a bracket, shown left of the threads' columns
+	Thread      string // the name of the thread, or "" if the row belongs to no single thread
 	Text        string
 }
 
-// Lines returns a table with a column for each thread or, if that is wider than width, with
-// the threads' names in one column.
+// Lines formats rows as a table, with a column for each of the threads. If that table would be wider than width,
+// or if threads is nil, a single column has the name of each row's thread instead.
 func Lines(rows []Row, threads []string, width int) []string {
 	lines := columns.Lines(cells(rows, threads), width)
 	if slices.ContainsFunc(lines, func(line string) bool { return columns.Width(line) > width }) {
@@ -26,7 +26,8 @@ func Lines(rows []Row, threads []string, width int) []string {
 	return lines
 }
 
-// cells puts a dot in the column of each row's thread, or its name if threads is nil.
+// cells returns the cells of the table, with the header first. Each row has a dot in the column of its thread. If
+// threads is nil, there is only one such column, and it has the thread's name.
 func cells(rows []Row, threads []string) [][]string {
 	head := threads
 	if threads == nil {

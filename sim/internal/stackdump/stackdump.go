@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// Summary has the fields of a Goroutine of package bubble, which documents them.
+// Summary says where a goroutine is. It has the same fields as bubble.Goroutine, where they are documented.
 type Summary struct {
 	ID       int
 	State    string
@@ -32,8 +32,9 @@ func (g Goroutine) Calls(function string) bool {
 	return slices.ContainsFunc(g.frames, func(f frame) bool { return f.function == function })
 }
 
-// All returns the goroutines of the process at one moment, in the order of their start. It leaves out those
-// that only wait for a test or for the function of a bubble, and stops the process during the dump.
+// All returns the goroutines of the process at one moment, in the order of their start. It leaves out the
+// goroutines of packages testing and bubble that only wait for a test or for a bubble's function to end. The whole
+// process stops during the dump.
 func All() []Goroutine {
 	var found []Goroutine
 	for stack := range strings.SplitSeq(allStacks(), "\n\n") {
@@ -46,7 +47,8 @@ func All() []Goroutine {
 }
 
 const (
-	// typicalStack is enough for most goroutines. A buffer that is too small costs a whole further dump.
+	// typicalStack is the number of bytes to allow for each goroutine's stack trace. It is enough for most, which
+	// matters because the whole dump has to be repeated if the buffer is too small.
 	typicalStack = 2 << 10
 	// maxStacks bounds the stacks of all goroutines. 64 MiB are enough for about 50,000.
 	maxStacks = 64 << 20
@@ -86,7 +88,7 @@ func parse(stack string) (Goroutine, bool) {
 	}
 	g.Bubble, g.frames = BubbleID(lines[0]), frames
 
-	// Below the function of a bubble there are two frames of package bubble.
+	// Drop the outer frames with which package bubble or package testing has called the goroutine's own function.
 	own := slices.IndexFunc(frames, frame.machinery)
 	if own > 0 {
 		frames = frames[:own]
@@ -114,8 +116,8 @@ func parseHeader(line string) (Goroutine, bool) {
 // frame is a call in a stack.
 type frame struct{ function, line string }
 
-// machinery reports whether package bubble or package testing made the call to enter the
-// bubble.
+// machinery reports whether the frame is one of the functions with which package bubble or package testing runs a
+// bubble or a test.
 func (f frame) machinery() bool {
 	const own = "github.com/wlmsim/wlmsim/sim/bubble."
 	return strings.HasPrefix(f.function, own+"(*bubbled).") ||
@@ -123,8 +125,9 @@ func (f frame) machinery() bool {
 		strings.HasPrefix(f.function, "testing/synctest.testingSynctestTest")
 }
 
-// waiting reports whether the call is in a waiting or atomic function of the standard library,
-// or in its replacement. Its caller says more.
+// waiting reports whether the frame is in low-level code for waiting or for atomics, such as package sync, or in
+// this module's replacements for such packages. A summary skips these frames, because their caller says more about
+// what the goroutine waits for.
 func (f frame) waiting() bool {
 	prefixes := []string{
 		"runtime.", "sync.", "sync/atomic.", "time.", "internal/", "testing/synctest.",

@@ -91,8 +91,9 @@ func OriginOf(f runtime.Frame) Origin {
 	return User
 }
 
-// isStandardFile reports whether a source file is in the standard library. Under -trimpath a file's name begins
-// with its import path, so those of a main module such as "plugin/limiter" only look as if they were.
+// isStandardFile reports whether a source file is in the standard library. Under -trimpath, a file's name begins
+// with its import path. If the user's module is named "plugin/limiter", for example, its files then look like
+// those of the standard package plugin. So the main module is ruled out first.
 func isStandardFile(name string) bool {
 	if mainModule != "" && strings.HasPrefix(name, mainModule+"/") {
 		return false

@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// Source says how to build wlmsim: by "go install Package" in Dir.
+// Source says how to build wlmsim: run "go install" with the argument Package in the directory Dir.
 type Source struct{ Dir, Package string }
 
 // Checkout returns the source in a clone of the repository.

@@ -17,7 +17,7 @@ import (
 // Supported is a value of GOTOOLCHAIN that the overlay is known to fit.
 const Supported = "go1.27.3"
 
-// alsoTested is the other release that it is known to fit.
+// alsoTested is another release of Go that the overlay is known to fit.
 const alsoTested = "go1.26.8"
 
 // Toolchain is a Go installation outside the module cache.
@@ -25,7 +25,7 @@ type Toolchain struct {
 	Root    string // GOROOT
 	Version string // such as go1.26.8
 	Copied  bool   // Root is a copy, which the go command on the PATH does not use
-	Overlay string // the overlay file, after Patch
+	Overlay string // the path of the overlay file, which Patch sets
 	NoHooks error  // why the overlay lacks the hooks of package interleave; it wraps [ErrNoHooks]
 	flags   string // the user's GOFLAGS
 }
@@ -63,7 +63,9 @@ func query(ctx context.Context, into any, command string, args ...string) error 
 	return json.Unmarshal(out, into)
 }
 
-// cachedCopy copies a toolchain, whose directory is named for its version and platform.
+// cachedCopy returns the path of a copy of the toolchain in root, and makes that copy in the user's cache
+// directory if it is missing. The copy has the base name of root, which includes the toolchain's version and
+// platform.
 func cachedCopy(root string) (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
@@ -85,7 +87,7 @@ func cachedCopy(root string) (string, error) {
 	if err := os.CopyFS(partial, os.DirFS(root)); err != nil {
 		return "", err
 	}
-	if err := os.Rename(partial, target); err != nil && !exists(target) { // another process may have won
+	if err := os.Rename(partial, target); err != nil && !exists(target) { // Another process may have made the copy first.
 		return "", err
 	}
 	return target, nil
@@ -99,9 +101,9 @@ func exists(path string) bool {
 // ErrNoHooks means that the hooks of package interleave do not fit the toolchain.
 var ErrNoHooks = errors.New("package interleave does not support this Go toolchain; try GOTOOLCHAIN=" + Supported)
 
-// Patch writes the overlay into dir, and fails if exact seeds do not fit the toolchain. It includes
-// the hooks of package interleave if they fit, for binaries too: any difference in the runtime
-// would make Go compile every package a second time for the tests.
+// Patch writes the overlay into dir, and sets t.Overlay. It fails if the edits of the deterministic build do not
+// fit the toolchain. The overlay also has the hooks of package interleave, if those fit. Only tests need the
+// hooks, but other binaries get them too: with two different runtimes, Go would compile every package twice.
 func (t *Toolchain) Patch(dir string) (err error) {
 	if t.Overlay, err = overlay.WriteForTests(t.Root, dir); err != nil {
 		return t.dropHooks(dir, err)
@@ -109,8 +111,9 @@ func (t *Toolchain) Patch(dir string) (err error) {
 	return nil
 }
 
-// dropHooks replaces an overlay that does not fit the toolchain, for a reason, by one without hooks.
-// It fails if the overlay already has none, or if the rest does not fit either.
+// dropHooks writes a new overlay without the hooks of package interleave, after the full overlay has turned out
+// not to fit the toolchain. reason is the error that showed this. dropHooks fails if the hooks were already
+// dropped, or if the smaller overlay does not fit either.
 func (t *Toolchain) dropHooks(dir string, reason error) error {
 	if t.NoHooks != nil {
 		return unsupported(reason)
@@ -129,9 +132,10 @@ func unsupported(reason error) error {
 		Supported, reason)
 }
 
-// Diagnose is for a command that has failed. In any release of Go, an anchor can match and mean
-// something else, so it compiles the patched packages. If they fail, it drops the hooks, and reports
-// that the command is worth a retry. The error means that no overlay fits.
+// Diagnose checks whether the overlay is the reason why a go command has failed. That is possible even after Patch
+// has succeeded, because a text that the overlay replaces can mean something else in another release of Go. So
+// Diagnose compiles the patched standard packages. If they do not compile, it writes an overlay without the hooks
+// of package interleave, and retry is true. An error means that no overlay fits.
 func (t *Toolchain) Diagnose(ctx context.Context, dir string) (retry bool, err error) {
 	if out, failed := t.Command(ctx, "build", "net/http").CombinedOutput(); failed != nil {
 		err = t.dropHooks(dir, fmt.Errorf("compile the overlay for %s: %w\n%s", t.Version, failed, out))
@@ -140,9 +144,9 @@ func (t *Toolchain) Diagnose(ctx context.Context, dir string) (retry bool, err e
 	return false, nil
 }
 
-// PatchForTests is [Toolchain.Patch] for callers that do not run the build themselves, and so
-// cannot diagnose its failure: it compiles the hooks of an untested release first. After
-// [ErrNoHooks], exact seeds still work.
+// PatchForTests is like [Toolchain.Patch], for callers that need the hooks of package interleave, and cannot call
+// [Toolchain.Diagnose] after a failed build. For a release of Go that has not been tested, it compiles the hooks
+// at once. If the error is [ErrNoHooks], t.Overlay still works for the deterministic build.
 func (t *Toolchain) PatchForTests(ctx context.Context, dir string) error {
 	if err := t.Patch(dir); err != nil {
 		return err
@@ -170,14 +174,15 @@ func (t *Toolchain) TestCommand(ctx context.Context, verb string, args ...string
 // Go returns the path of the toolchain's go command.
 func (t *Toolchain) Go() string { return filepath.Join(t.Root, "bin", "go") }
 
-// SharedCommand returns a go command with the overlay and the flags of a release. The project's
-// builds and tests all use these, so they share the build cache. The flags are in the
-// environment, where the go commands that tests start find them too.
+// SharedCommand returns a go command with the overlay, and with the flags that a release of wlmsim is built with.
+// All of the project's builds and tests use these flags, so that they share Go's build cache. The flags are passed
+// in GOFLAGS, so that any go command that a test starts inherits them.
 func (t *Toolchain) SharedCommand(ctx context.Context, verb string, args ...string) *exec.Cmd {
 	c := t.TestCommand(ctx, verb, args...)
 	// DWARF takes a tenth of the compiler's time. The user's -gcflags come later, and so override this.
 	flags := "-gcflags=all=-dwarf=false " + t.flags + ` "-overlay=` + t.Overlay + `"`
-	// The race detector needs cgo and its own build anyway, which therefore has users' full paths.
+	// Use -trimpath and turn cgo off, except with -race. The race detector needs cgo. Its build cannot share the
+	// cache anyway, so it keeps full file paths, as users' builds do.
 	if !slices.Contains(append(strings.Fields(t.flags), args...), "-race") {
 		flags += " -trimpath"
 		c.Env = append(c.Env, "CGO_ENABLED=0")
@@ -186,7 +191,7 @@ func (t *Toolchain) SharedCommand(ctx context.Context, verb string, args ...stri
 	return c
 }
 
-// Command returns a [Toolchain.SharedCommand] with the tag that selects exact seeds.
+// Command returns a [Toolchain.SharedCommand] with the build tag "exact", which selects the deterministic build.
 func (t *Toolchain) Command(ctx context.Context, verb string, args ...string) *exec.Cmd {
 	return t.SharedCommand(ctx, verb, append([]string{"-tags", "exact"}, args...)...)
 }
