@@ -10,8 +10,8 @@ import (
 // DefaultLimit is the limit of a process, in bytes.
 const DefaultLimit = 256 << 20
 
-// Small is the size up to which an account may use the last sixteenth of the limit, so that
-// large requests cannot starve ordinary ones.
+// Small is the most bytes that an account can hold and still use the last sixteenth of the breaker's limit. That
+// part is kept from larger requests, so that they cannot starve ordinary ones.
 const Small = 64 << 10
 
 // maxComputing is how many requests can be in [Breaker.Compute].
@@ -35,8 +35,9 @@ func New(limit int64) *Breaker {
 // Used returns the sum of all reservations.
 func (b *Breaker) Used() int64 { return b.used.Load() }
 
-// Compute queues CPU-bound work that needs much memory for a short time. Running all of it
-// concurrently would be no faster, and would trip the breaker.
+// Compute calls work, after waiting until fewer than maxComputing other calls are running. If ctx ends during that
+// wait, it returns the error of ctx. It is for CPU-bound work that needs much memory for a short time. Running all
+// such work concurrently would be no faster, and would trip the breaker.
 func (b *Breaker) Compute(ctx context.Context, work func() error) error {
 	select {
 	case b.computing <- struct{}{}: // A free slot wins over an ended context.
@@ -96,7 +97,8 @@ func (a *Account) Release(bytes int) {
 	a.Breaker.used.Add(-int64(bytes))
 }
 
-// Settle replaces all reservations with bytes that are already allocated, even over the limit.
+// Settle sets the account's total to the given number of bytes. It is for memory that is already allocated, so it
+// succeeds even if that exceeds the limit.
 func (a *Account) Settle(bytes int) { a.Breaker.used.Add(int64(bytes) - a.held.Swap(int64(bytes))) }
 
 // ReleaseAll empties the account.
@@ -109,7 +111,8 @@ func (a *Account) ReadAll(label string, r io.Reader) ([]byte, error) {
 	return data, err
 }
 
-// meteredReader reserves each byte twice, since a growing buffer is copied.
+// meteredReader reserves two bytes for each byte that it reads, because io.ReadAll copies the data as its buffer
+// grows. [Account.ReadAll] releases the second half afterwards.
 type meteredReader struct {
 	io.Reader
 	account *Account

@@ -26,7 +26,8 @@ const freeLevels = 8
 // maxDepth is the nesting at which JSON decoders give up.
 const maxDepth = 10000
 
-// MeasureJSON scans a text, which may be invalid or have several values.
+// MeasureJSON estimates how much memory a JSON text needs once it is decoded or indented. The text may be invalid,
+// or have several values.
 func MeasureJSON(text []byte) JSONSize {
 	size := JSONSize{Decoded: 3 * len(text), Indented: len(text)}
 	var name []byte               // This is the latest string, which a colon makes a member's name.
@@ -67,7 +68,8 @@ func MeasureJSON(text []byte) JSONSize {
 	return size
 }
 
-// maxNesting is far below maxDepth, so that a response can wrap whatever a request has stored.
+// maxNesting is the deepest nesting that [CheckNesting] accepts. It is far below maxDepth, because a response can
+// wrap a stored document in further levels, and must still be decodable.
 const maxNesting = 1000
 
 // CheckNesting returns an error if a JSON text is nested too deeply.

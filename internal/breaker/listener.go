@@ -30,8 +30,9 @@ type connections struct {
 	open map[*conn]bool
 }
 
-// add registers a connection. At the limit, it returns one to close: any without a request in
-// flight, so that silent clients cannot lock out others, or else the new one.
+// add registers a new connection, and returns nil if there is room for it. At the limit, it returns a connection
+// that the caller must close. It prefers one without a request in flight, so that idle clients cannot lock out
+// others. If there is none, it returns the new connection.
 func (all *connections) add(c *conn) (excess *conn) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -55,8 +56,9 @@ func (all *connections) remove(c *conn) {
 	delete(all.open, c)
 }
 
-// Listener bounds what a server holds before any handler runs: connections and their headers.
-// The server must come from [Metered]. TLS goes on top of the result.
+// Listener wraps l to limit the memory that a server uses before any handler runs. It limits the number of
+// connections and the size of their headers. The server must have been passed to [Metered]. To use TLS, wrap the
+// returned listener.
 func (b *Breaker) Listener(l net.Listener) net.Listener { return listener{l, b.connections} }
 
 type listener struct {
@@ -118,7 +120,8 @@ func (c *conn) CloseWrite() error {
 
 type connKey struct{}
 
-// Metered makes a server tell the connections of [Breaker.Listener] where headers begin and end.
+// Metered changes a server so that it tells the connections of [Breaker.Listener] when they are reading headers.
+// It returns the same server.
 func Metered(s *http.Server) *http.Server {
 	next := s.Handler
 	s.ConnState = trackState
@@ -127,7 +130,9 @@ func Metered(s *http.Server) *http.Server {
 	}
 	s.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if c, ok := r.Context().Value(connKey{}).(*conn); ok && c.headers.held.Load() > 0 {
-			c.headers.Settle(parsedHeaderBytes(r)) // Much of what was read may be the body.
+			// Replace the estimate with the size of the parsed headers. The server reads ahead, so much of what
+			// was counted as headers may have been the body.
+			c.headers.Settle(parsedHeaderBytes(r))
 		}
 		next.ServeHTTP(w, r)
 	})

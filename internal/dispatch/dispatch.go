@@ -5,7 +5,9 @@ import "time"
 // OwnerTimeout is how long a search waits for the owner of its shared bucket, as in OpenSearch.
 const OwnerTimeout = 200 * time.Millisecond
 
-// Limit returns how many of a search's requests may be in flight to one node, or 0 for all.
+// Limit returns how many of a search's shard requests may be in flight to one node. requests is their total
+// number, and maxConcurrent is the search's max_concurrent_shard_requests. The result is 0, which means no limit,
+// if the search has too few requests to exceed maxConcurrent.
 func Limit(requests, maxConcurrent int) int {
 	if requests > maxConcurrent {
 		return maxConcurrent
@@ -13,13 +15,15 @@ func Limit(requests, maxConcurrent int) int {
 	return 0
 }
 
-// Window has the requests of one search to one node.
+// Window limits how many shard requests of one search are in flight to one node, and queues the others. The zero
+// value is empty.
 type Window[T any] struct {
 	active  int
 	waiting []T
 }
 
-// Add reports whether a request can be sent under a [Limit]. If not, it waits for Next.
+// Add reports whether a request can be sent now, given the result of [Limit]. If it cannot, Add queues the
+// request, and a later call of [Window.Next] returns it.
 func (w *Window[T]) Add(request T, limit int) bool {
 	if limit > 0 && w.active == limit {
 		w.waiting = append(w.waiting, request)
@@ -29,7 +33,8 @@ func (w *Window[T]) Add(request T, limit int) bool {
 	return true
 }
 
-// Next ends a request and returns the one to send in its place, if any waits.
+// Next records that a request in flight has ended. If a request is queued, Next returns it, and the caller must
+// send it.
 func (w *Window[T]) Next() (request T, ok bool) {
 	if len(w.waiting) == 0 {
 		w.active--
@@ -39,14 +44,16 @@ func (w *Window[T]) Next() (request T, ok bool) {
 	return request, true
 }
 
-// FailsOver reports whether a shard that failed is requested from its next copy.
+// FailsOver reports whether a failed shard request is retried on another copy of the shard.
 func FailsOver(copiesLeft int, timedOut bool) bool { return copiesLeft > 0 && !timedOut }
 
 // Tick separates events that would be simultaneous; see the package documentation.
 const Tick = time.Nanosecond
 
-// Rejects reports whether a search pool rejects a task. queueLenAtSend is the queue length that the
-// submitting worker saw before it took its next task.
+// Rejects reports whether a search thread pool rejects a task because its queue is full. A forced task is never
+// rejected. queued is the current length of the queue. queueLenAtSend matters if one of the pool's own workers
+// submits the task. It is the length that this worker saw, before it took its next task from the queue and so made
+// room.
 func Rejects(queued, queueLenAtSend, queueSize int, forced bool) bool {
 	return max(queueLenAtSend, queued) >= queueSize && !forced
 }

@@ -20,8 +20,8 @@ func (s *Spacer) Delay(now time.Time) time.Duration {
 
 type resumeKey struct{}
 
-// WithResume returns the context for a pool's task that resumes a search after its request for a shared
-// permit. The pool spaces such tasks as they leave its queue.
+// WithResume marks the context of a search pool's task that resumes a search after its request for a shared
+// permit. The pool uses a [Spacer] to start such tasks one [Tick] apart as they leave its queue.
 func WithResume(ctx context.Context) context.Context {
 	return context.WithValue(ctx, resumeKey{}, true)
 }

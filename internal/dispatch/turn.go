@@ -6,12 +6,13 @@ import (
 	"time"
 )
 
-// Turn orders the admissions of a multi-search's items. OpenSearch starts them from one thread,
-// so each item runs until it first waits for something before the next one begins. The methods
-// of a nil Turn, which a search outside a multi-search has, do nothing.
+// Turn makes the items of a multi-search reach the throttle in request order. OpenSearch starts the items from one
+// thread, so each item runs until it first has to wait, and only then does the next item begin. A search outside a
+// multi-search has a nil Turn, whose methods do nothing.
 type Turn struct {
-	// Tag is the group header that the item passes on to the item that its end starts, or "".
-	// The coordinator sets it before the search returns.
+	// Tag is the item's workload group header, or "". If a later item waits because of max_concurrent_searches,
+	// and starts when this item ends, it inherits the header. The coordinator sets Tag before the search returns,
+	// but only if the switch MultiSearchTag enables that inheritance.
 	Tag string
 	// Number is the item's position, from 0.
 	Number int

@@ -5,12 +5,12 @@ import (
 	"net/http"
 )
 
-// Handler returns a handler that calls next, and discards up to limit bytes that next leaves of a
-// request's body. That happens when next begins its response, so next must set a write deadline only
-// after calling WriteHeader, or a slow sender would use it up.
+// Handler returns a handler that calls next, and discards up to limit bytes of the request's body that next has
+// left unread. It does so when next begins its response. So next must set a write deadline only after calling
+// WriteHeader. Otherwise the deadline could pass while a slow client is still sending.
 //
-// A client that expects "100 Continue" is asked for its body too. It may not be waiting, and since Go 1.27
-// the body cannot be read after the response.
+// If the request has "Expect: 100-continue", the handler still asks for the body and discards it. Such a client
+// may send its body without waiting, and since Go 1.27 a body cannot be read after the response.
 func Handler(next http.Handler, limit int64) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.ContentLength == 0 || r.Body == nil {

@@ -64,8 +64,9 @@ func check(next *http.Request, via []*http.Request, withCertificate bool) error 
 	case !strings.EqualFold(first.URL.Hostname(), next.URL.Hostname()):
 		return refuse("credentials are not sent to another host; if you trust that host, use its address instead")
 	}
-	// On the same host, net/http still loses credentials in two cases: those in the URL if the redirect
-	// is absolute, and the header if it spells the name in another case.
+	// Copy the credentials, because net/http drops them in two cases even on the same host. It drops the URL's
+	// user and password if the redirect has an absolute URL. It drops the Authorization header if the redirect
+	// spells the host name with different capitalization.
 	if next.URL.User == nil {
 		next.URL.User = first.URL.User
 	}

@@ -12,10 +12,11 @@ const (
 	resident   = "VmRSS:"
 )
 
-// limit bounds one measure of the memory of this process.
+// limit is one limit on the memory of this process, such as ulimit -v. bytes is the limit itself, and atStart is
+// how much of it the process was using when the limit was read.
 type limit struct {
 	name           string
-	measure        string // This is the label of the measure in statusFile.
+	measure        string // the label of the line in statusFile that the limit applies to, such as "VmRSS:"
 	bytes, atStart int64
 }
 
@@ -38,7 +39,8 @@ func readLimits(root fs.FS) (limits []limit) {
 	return limits
 }
 
-// cgroupLimitFiles returns the files of the process's cgroups and their parents, for v1 and v2.
+// cgroupLimitFiles returns the paths of the files with the memory limits of the process's cgroups and their
+// parents, for cgroup v1 and v2. cgroups is the content of /proc/self/cgroup.
 func cgroupLimitFiles(cgroups string) (files []string) {
 	for line := range strings.Lines(cgroups) {
 		_, entry, _ := strings.Cut(strings.TrimSpace(line), ":")

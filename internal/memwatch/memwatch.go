@@ -10,8 +10,8 @@ import (
 	"github.com/wlmsim/wlmsim/internal/periodic"
 )
 
-// interval is the time between two polls. It is so short that a process seldom allocates the last eighth of
-// its memory in between.
+// interval is the time between two polls. [Watch] gives up when an eighth of the memory is left, and the interval
+// is so short that a process seldom allocates that much between two polls.
 const interval = 20 * time.Millisecond
 
 // Watch calls exit, on another goroutine, when seven eighths of the available memory are used.
@@ -38,8 +38,9 @@ func Watch(exit func(error)) (stop func()) {
 	}
 }
 
-// smallProcess is a resident size below which the input is not to blame: threads reserve much
-// address space that they never use.
+// smallProcess is the resident size below which [Watch] never reports a lack of memory. Threads reserve much
+// address space that they never use, so a small process can come close to a ulimit although its input needs little
+// memory.
 const smallProcess = 128 << 20
 
 func check(status string, limits []limit) error {

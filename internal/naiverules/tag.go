@@ -9,8 +9,8 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// value is a value of a rule's attribute. Users and roles are written "username|NAME" and
-// "role|NAME".
+// value is one user, role or index pattern of a rule. If prefix is true, it matches every text that begins with
+// it. Users and roles are written "username|NAME" and "role|NAME".
 type value struct {
 	text   string
 	prefix bool
@@ -64,15 +64,15 @@ func TagPage(rules []*cluster.Rule, switches wlm.Switches, p wlm.Principal, inde
 	return ""
 }
 
-// mayMatch is false only for a rule that cannot match under any switches. Most rules are like that, and
-// scoring them all would cost more than simulating the search.
+// mayMatch is a quick test that returns false only for a rule that cannot match the search under any switches.
+// That is true of most rules, and scoring them all would cost more than simulating the search.
 func mayMatch(r *cluster.Rule, p wlm.Principal, expressions []string) bool {
 	who := len(r.Usernames)+len(r.Roles) == 0 || beginsLike(r.Usernames, p.User) || beginsLike(r.Roles, p.Roles...)
 	where := len(r.IndexPatterns) == 0 || expressions[0] == "" || beginsLike(r.IndexPatterns, expressions...)
 	return who && where
 }
 
-// beginsLike reports whether any text begins like any pattern, up to the pattern's first star.
+// beginsLike reports whether any of the texts begins with the part of any pattern that comes before its first "*".
 func beginsLike(patterns []string, texts ...string) bool {
 	for _, pattern := range patterns {
 		stem, _, _ := strings.Cut(pattern, "*")
@@ -85,7 +85,8 @@ func beginsLike(patterns []string, texts ...string) bool {
 	return false
 }
 
-// requestWeights returns a request's values for both attributes, with how much each counts.
+// requestWeights returns what rules are matched against: the request's user and roles, and its index expressions.
+// Each maps to its weight in a rule's score.
 func requestWeights(p wlm.Principal, index string) (principals, indices map[string]float64) {
 	principals, indices = map[string]float64{}, map[string]float64{}
 	if p.User != "" {
@@ -129,8 +130,9 @@ func wildcard(text string) value {
 	return value{text: strings.TrimSuffix(text, "*"), prefix: strings.HasSuffix(text, "*")}
 }
 
-// score sums over every pair of a rule's value and a request's value. An absent attribute
-// matches with score 0.
+// score returns how well a rule's values for one attribute match a request. Each matching pair of a rule's value
+// and a request's value adds the request value's weight, times the fraction of its length that the rule's value
+// covers. A rule without values for the attribute matches, with a score of 0.
 func score(values valueSet, request map[string]float64) (sum float64, matches bool) {
 	for v := range values {
 		for text, weight := range request {

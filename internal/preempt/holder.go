@@ -21,8 +21,9 @@ func TrackHolders() (stop func()) {
 // Holder records where a mutex was last locked.
 type Holder struct{ pc atomic.Uintptr }
 
-// TrackedLock locks m if holders are tracked, and reports whether they are. Only the replacement's
-// Lock may call it, and directly.
+// TrackedLock locks m and records the caller's position, if [TrackHolders] is in effect. Otherwise it does nothing
+// and returns false. Only Mutex.Lock of package preempt/sync may call it, and it must do so directly, because
+// TrackedLock skips a fixed number of stack frames.
 func (h *Holder) TrackedLock(m *sync.Mutex) bool {
 	if trackers.Load() == 0 {
 		return false

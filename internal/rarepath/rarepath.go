@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// Events of a replica. The first four are also names of paths.
+// These are the events that a replica reports. Each of the first four is a rare path in itself, and so is also a
+// key of [Counts].
 const (
 	Installed             = "snapshot installed"
 	InstalledOverConflict = "installed over a conflicting log"
@@ -20,7 +21,7 @@ const (
 	Diverged      = "diverged"
 )
 
-// Paths that take several events.
+// These rare paths are recognized from a sequence of events; see [Counter.Observe].
 const (
 	reelected        = "former leader elected again"
 	killedInSnapshot = "kill during a snapshot"
@@ -38,7 +39,7 @@ func (c Counts) Missed() []string {
 	return slices.DeleteFunc(paths(), func(path string) bool { return c[path] > 0 })
 }
 
-// String lists every path after its count.
+// String lists every path with its count, as in "snapshot installed: 3".
 func (c Counts) String() string {
 	var parts []string
 	for _, path := range paths() {

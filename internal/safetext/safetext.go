@@ -25,8 +25,8 @@ func Line(text string) string {
 	}, text)
 }
 
-// Name quotes a name only if a reader could not tell it from another without quotes: if it is empty, or has
-// an outer blank, a quote or an invisible character.
+// Name returns a name as it is, or in quotes if it could otherwise be misread. That is the case if it is empty,
+// begins or ends with white space, or contains a quote or an invisible character.
 func Name(name string) string {
 	unclear := func(r rune) bool { return r == '"' || !unicode.IsPrint(r) }
 	if name == "" || name != strings.TrimSpace(name) || strings.ContainsFunc(name, unclear) {
@@ -41,7 +41,8 @@ func Printf(w io.Writer, format string, args ...any) {
 	fmt.Fprintln(w, NoCommands(Line(fmt.Sprintf(strings.TrimSuffix(format, "\n"), args...))))
 }
 
-// Message makes each line of an error harmless, and shortens the input that it quotes.
+// Message makes an error message safe to print. It applies [Line] and [NoCommands], but keeps the line breaks. It
+// also shortens very long words and lines, which usually quote the user's input.
 func Message(text string) string {
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
@@ -54,7 +55,8 @@ func Message(text string) string {
 	return NoCommands(strings.Join(lines, "\n"))
 }
 
-// elide drops the middle of a text that is over a limit, since its end often says what is allowed.
+// elide shortens a text that has more than limit bytes. It drops the middle and not the end, because the end of an
+// error message often says what is allowed.
 func elide(text string, limit int) string {
 	if len(text) <= limit {
 		return text

@@ -42,7 +42,8 @@ func Derive(seed uint64, names ...string) uint64 {
 	return h
 }
 
-// Stream is a position in a tree of seeds.
+// Stream is a seed from which independent seeds can be derived, by name or by number. Drawing numbers from one
+// stream does not change any other.
 type Stream uint64
 
 // Root returns the stream of a run, from which all others derive.

@@ -8,7 +8,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/exact"
 )
 
-// Wait is that of testing/synctest. As a variable, it adds no frame to stacks.
+// Wait is testing/synctest.Wait. It is a variable, and not a wrapper function, so that it adds no frame to stacks.
 var Wait = unseeded.Wait
 
 // Test runs f in a new bubble. Each bubble of a test has another seed.
@@ -17,12 +17,14 @@ func Test(t *testing.T, f func(*testing.T)) {
 	unseeded.Test(t, f)
 }
 
-// Guard seeds and protects a bubble that a library starts, until the returned function is called.
-// A property test passes the same seed each time, so that its failure survives shrinking.
+// Guard is for a bubble that a library starts, instead of [Test]. Call it before that bubble starts, and call end
+// afterwards. In the deterministic build, it seeds the bubble's schedule. In any build, it prevents the crash that
+// package unseeded describes. A property test should pass the same seed each time, so that its failure recurs
+// during shrinking.
 func Guard(seed uint64) (end func()) {
 	if !exact.Enabled || testenv.Unseeded() {
 		return unseeded.Guard()
 	}
-	exact.Begin(seed, exact.Options{}) // This leaves one processor, which is all the protection needed.
+	exact.Begin(seed, exact.Options{}) // Begin sets GOMAXPROCS to 1, which also prevents the crash.
 	return exact.End
 }

@@ -5,14 +5,16 @@ import (
 	"strings"
 )
 
-// Principal has the names that a search can be charged to. It converts to and from a wlm.Principal.
+// Principal has the user and roles of a search, which decide the bucket that it uses. It converts to and from a
+// wlm.Principal.
 type Principal struct {
 	User  string
 	Roles []string
 }
 
-// NewPrincipal returns the principal of a search. Code that predicts or decides what a search is charged
-// to calls it instead of writing a literal, so that it does not compile until it supplies a new field.
+// NewPrincipal returns the principal of a search. Code that predicts or decides a search's bucket should call it
+// instead of writing a struct literal. When Principal gets a new field, that code then fails to compile until it
+// supplies a value.
 func NewPrincipal(user string, roles []string) Principal { return Principal{user, roles} }
 
 // Equal reports whether two principals have the same names.

@@ -6,8 +6,8 @@ type Key struct {
 	Name string `json:"name"`
 	// Label follows the value in a description of a group's limits, as in "10 per node".
 	Label string `json:"label"`
-	// Since310 is true if the API of the pull requests before OpenSearch 3.10 rejects the key.
-	// Set it for every new key.
+	// Since310 is true if the key needs the API of OpenSearch 3.10. The profiles that model the earlier pull
+	// requests reject it. Set it for every new key.
 	Since310 bool `json:"-"`
 	// Blocks is true if the key can make a search wait for the throttle's decision.
 	Blocks bool `json:"-"`

@@ -9,7 +9,8 @@ import (
 	"testing/synctest"
 )
 
-// The number of processors belongs to the process, so the count of its bubbles does too.
+// These variables are global, because GOMAXPROCS applies to the whole process. bubbles counts the bubbles that
+// currently exist.
 var (
 	mu                  sync.Mutex
 	bubbles, processors int // processors is GOMAXPROCS from before the first of these bubbles.
@@ -26,8 +27,9 @@ func init() {
 	}
 }
 
-// count hides its lock from the race detector, which would otherwise consider one bubble ordered
-// before the next, and miss races between them.
+// count adds change to the number of bubbles. It sets GOMAXPROCS to 1 when the first bubble starts, and restores
+// it when the last one ends. It hides its lock from the race detector, which would otherwise consider one bubble
+// ordered before the next, and miss races between them.
 //
 //go:norace
 func count(change int) {
