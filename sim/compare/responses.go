@@ -70,9 +70,9 @@ func (p *pair) isOfLoad(r storedResult, search string) bool {
 		_, isNumbered := searchname.CutNumber(search, searchname.NumberMark)
 		return isNumbered
 	}
-	load, _, _ := searchname.CutLoad(search)
+	load, isAttempt := searchname.Load(searchname.Request(search))
 	_, isLoad := r.Loads[load]
-	return isLoad
+	return isAttempt && isLoad
 }
 
 // maxRepeatedStatus is how often a list of statuses repeats one, before it counts it instead.

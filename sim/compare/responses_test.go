@@ -30,6 +30,16 @@ func TestRepetitionsAreListedInTheOrderOfSending(t *testing.T) {
 		responseRows("b", statuses["b"], statuses["c"]))
 }
 
+func TestStepWhoseIDBeginsWithALoadsNameIsCompared(t *testing.T) {
+	var events []history.Event
+	for _, search := range []string{"web-slow", "web-1", "web-2.2", "web-3#2", "web-4@far"} {
+		events = append(events, history.Event{Kind: history.RequestAnswered, Search: search, Status: 429})
+	}
+	r := storedResult{Result: &result.Result{Loads: map[string]result.Searches{"web": {}}}}
+	p := pair{r, r}
+	require.Equal(t, map[string][]int{"web-slow": {429}}, p.responses(r, events))
+}
+
 func TestLongListOfStatusesShowsTheRangesThatDiffer(t *testing.T) {
 	before := slices.Repeat([]int{200, 429}, 50)
 	after := append(slices.Clone(before), 200)
