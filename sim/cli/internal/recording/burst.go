@@ -15,7 +15,8 @@ const (
 	// maxBursts bounds the search steps of a file. Steps check each response, but make the file long. With more
 	// bursts, all searches go into traces.
 	maxBursts = 60
-	// maxBurstLength bounds the live time from a burst's first search to its last, and so how far a search moves.
+	// maxBurstLength bounds the time from a burst's first search to its last on the live cluster. The file sends
+	// the whole burst at the time of its first search, so this also bounds how much earlier a search is replayed.
 	maxBurstLength = 100 * time.Millisecond
 	// burstInterval is the time between a burst's searches in the file.
 	burstInterval = time.Microsecond
@@ -28,8 +29,8 @@ type burst struct {
 	size    int
 }
 
-// addBursts adds the searches as steps. It adds nothing and returns false if the steps would be too many, or
-// could not have the users' roles.
+// addBursts adds the searches to the file as steps, one for each [burst]. It adds nothing and returns false if
+// there would be more than [maxBursts] steps, or if the file could not declare the users' roles (see [usersOf]).
 func (d *draft) addBursts(searches []search, times *overlapIndex) bool {
 	bursts, withinLimit := burstsOf(searches, times)
 	if !withinLimit {
@@ -43,12 +44,15 @@ func (d *draft) addBursts(searches []search, times *overlapIndex) bool {
 		d.file.Users = users
 	}
 
-	// A burst begins after the last search of the one before, or they would race for the permits.
+	// Start each burst after the last search of the previous burst. Otherwise the two bursts would race for the
+	// permits.
 	var earliest time.Duration
 	for i, b := range bursts {
 		at := max(earliest, b.at.Round(d.unit))
 		d.addBurst(b, fmt.Sprint("s", i+1), at)
-		gap := d.unit / 10 // The next time needs only one more decimal place, as in 11ms and 11.1ms.
+		// Leave a tenth of a unit between bursts, so that the next burst's time needs only one more decimal place,
+		// as in 11ms and 11.1ms.
+		gap := d.unit / 10
 		earliest = (at + time.Duration(b.size)*burstInterval + gap).Truncate(gap)
 	}
 	return true
@@ -78,9 +82,12 @@ func burstsOf(searches []search, times *overlapIndex) (bursts []*burst, ok bool)
 	return bursts, true
 }
 
-// isConcurrentWith reports whether a search can move to the start of the burst. That must hold under another limit
-// too: 429s that are 20 ms apart, for searches of 5 ms, would not have overlapped if they had been admitted.
-// So a search must begin in the first quarter of the burst's service time, which leaves most of it overlapping.
+// isConcurrentWith reports whether s can join the burst, and so be replayed at the burst's start.
+//
+// The move must be harmless even if the user replays the file with another limit. For example, two throttled
+// searches that are 20 ms apart and would take 5 ms each must stay apart, since they would not overlap if they were
+// admitted. So s must begin in the first quarter of the burst's service time, which means that it overlaps with the
+// first search for most of that time.
 func (b *burst) isConcurrentWith(s *search, times *overlapIndex) bool {
 	length, fixed := b.fixedTime()
 	if !fixed {
@@ -91,7 +98,8 @@ func (b *burst) isConcurrentWith(s *search, times *overlapIndex) bool {
 	return near && sameTimeout && !times.barriers.anyBetween(b.at, s.at)
 }
 
-// usersOf returns the users that have roles. It fails if a user's roles vary, or a search has only roles.
+// usersOf returns the roles of each user who has any, for the file's "users" key. ok is false if that key cannot
+// express them: if a user's roles differ between searches, or if a search has roles but no user.
 func usersOf(bursts []*burst) (users map[string][]string, ok bool) {
 	users = map[string][]string{}
 	seen := map[string]string{"": ""}
@@ -132,7 +140,8 @@ func (d *draft) addBurst(b *burst, id string, at time.Duration) {
 	}
 }
 
-// takesOf returns the "takes" key of a burst's step: the service time of each shard, or nil for that of the index.
+// takesOf returns the "takes" key of a burst's step, which is the service time of each shard. It returns nil if the
+// step should use the index's service time.
 func (d *draft) takesOf(b *burst) *scenario.ServiceTime {
 	fixedTime, fixed := b.fixedTime()
 	measuredTime, measured := b.measuredTime()

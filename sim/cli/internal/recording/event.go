@@ -10,28 +10,33 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// event is a search, an update or a fault. A copy is a snapshot, since nothing that it points to changes.
+// event is a search, an update of the cluster state, or a fault. A shallow copy is unaffected by later changes to
+// the event, because the values that its fields point to never change.
 type event struct {
 	from, to time.Duration // start and end, since the start of the recording
 	ended    bool          // whether to and response are set
 	node     string        // the node that received the request, or that is down or paused
 	response load.Response
-	version  uint64 // the cluster state version on a search's node at its start, or the result of an update
+	// version is a version of the cluster state. For a search, it is the version that the node had when the search
+	// began. For an acknowledged update, it is the version that the update produced.
+	version uint64
 
 	request     *request      // nil unless it is a search
 	gaveUpAfter time.Duration // how long the client of a search waited, if it gave up
 
 	command cluster.Command // nil unless it is an update
-	applied *cluster.State  // the node's state after an acknowledged update that preceded all searches and faults
+	// applied is the node's cluster state after an acknowledged update. It is set only if the update ended before
+	// the first search or fault; see [journal.advanceInitialState].
+	applied *cluster.State
 
 	fault *fault // nil unless it is a fault
 }
 
-// fault is an injected fault, and the cluster just before it.
+// fault is an injected fault, with what the replay needs to know about the cluster just before that fault.
 type fault struct {
 	scenario.Action
 	leader   string
-	counters []counter // the last counters of a node that goes down, and so loses them
+	counters []counter // the counters of a node that crashes or leaves, read just before it loses them
 }
 
 func (f *fault) stopsNode() bool { return f.Crash != nil || f.Leave != nil }
@@ -59,5 +64,5 @@ func clone[T any](p *T) *T {
 	return new(*p)
 }
 
-// isInvalid reports whether a status blames the request.
+// isInvalid reports whether an HTTP status says that the request was invalid: any 4xx except 429.
 func isInvalid(status int) bool { return status/100 == 4 && status != http.StatusTooManyRequests }

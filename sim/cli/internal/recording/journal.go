@@ -15,13 +15,13 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 )
 
-// These bound the memory of a recording, and the time that its replay takes.
+// These limits bound the memory of a recording, and the time that its replay takes.
 const (
 	maxEvents    = 20_000
 	maxTextBytes = 3 << 20 // the text of updates and distinct searches; a scenario file may have 4 MiB
 )
 
-// snapshot is the content of a journal at one time.
+// snapshot is a copy of a journal's content at one moment.
 type snapshot struct {
 	initial         *cluster.State
 	events          []event // in the order of their starts
@@ -29,35 +29,38 @@ type snapshot struct {
 	failedInHandler outcome.Counts // searches that the HTTP handler failed, which never became events
 	late            outcome.Counts // responses to searches that began after an early stop
 
-	revision     int  // counts the changes that are worth saving
-	stoppedEarly bool // The cluster went on, so the events may lack responses and the ends of faults.
+	revision int // counts the changes that are worth saving
+	// stoppedEarly is true if recording stopped while the cluster kept running. Events that were in progress then
+	// have no end: a search lacks its response, and a fault its duration.
+	stoppedEarly bool
 
-	end    time.Duration   // when the snapshot was taken, or the journal had stopped
+	end    time.Duration   // when the snapshot was taken or, if that is earlier, when recording stopped
 	status *control.Status // the cluster's status at that time
 }
 
 // journal collects the events of a cluster. It is safe for concurrent use.
 //
-// From start to close, it counts the responses to searches. It also records events, unless it has stopped early
-// because it is full or a save failed. The verdict can thus show how many searches came too late for the file.
+// Between the calls of start and close, it counts the responses to searches. It also records events, unless it has
+// stopped early because it is full or a save failed. Counting continues after such a stop, so that the verdict can
+// show how many searches came too late for the file.
 type journal struct {
 	warn         func(why string) // reports an early stop
 	sockets      sockets
 	stopping     sync.Once
-	initialFixed atomic.Bool // set by the first search or fault
+	initialFixed atomic.Bool // set by the first search or fault; see [journal.advanceInitialState]
 
 	mu         sync.Mutex
-	ctx        context.Context // nil before the start; nothing after its end is recorded
+	ctx        context.Context // nil until start is called; the journal ignores what happens after ctx ends
 	cancel     context.CancelFunc
 	readStatus func() *control.Status
 	began      time.Time
 	stopped    bool
-	content    snapshot // without events
+	content    snapshot // everything but the events, which are in the next field
 	events     []*event
 	textBytes  int
 	requests   map[request]*request // interned, so that equal requests have equal pointers
 	nodes      map[string]rest.Cluster
-	faults     map[any]*event    // those in force, by the controller's key
+	faults     map[any]*event    // the active faults, by the key that FaultBegins got
 	lastFault  map[string]*event // each node's latest crash, leave or pause
 }
 
@@ -72,8 +75,10 @@ func newJournal(warn func(why string)) *journal {
 	}
 }
 
-// start takes the newest state of any node as the initial one, and records until ctx ends. Since ctx also ends
-// the load of --scenario, its last searches stay in flight, and do not count as abandoned.
+// start begins recording, until ctx ends. The newest cluster state of any node becomes the initial state.
+//
+// The end of ctx also stops the loads of up --scenario. The journal ignores the resulting cancellations, so the
+// last searches of those loads count as in flight, and not as abandoned by their clients.
 func (j *journal) start(ctx context.Context, readStatus func() *control.Status) {
 	initial := cluster.Empty()
 	for _, n := range j.allNodes() {
@@ -105,7 +110,8 @@ func (j *journal) begin(e *event, size int) bool {
 	}
 	j.mu.Unlock()
 
-	// The request waits for the stop, so that the last counters do not include it.
+	// If the journal is full, stop it before this request goes on. Stopping reads the nodes' final counters, which
+	// must not include a request that the file lacks.
 	if tooMany || tooLarge {
 		j.stopEarly(fmt.Sprintf("it is full (%s events, or %d MiB of names and updates)",
 			english.Thousands(maxEvents), maxTextBytes>>20))
@@ -133,7 +139,8 @@ func (j *journal) appendLocked(e *event, size int) {
 	j.content.revision++
 }
 
-// endLocked ends an event at a time, and reports whether it did. After a stop, events stay in flight.
+// endLocked records that an event ended at the given time, and reports whether it did so. Once the journal has
+// stopped, it records nothing, so the event stays in flight.
 func (j *journal) endLocked(e *event, at time.Time) bool {
 	if !j.isCountingLocked() || j.stopped {
 		return false
@@ -143,7 +150,8 @@ func (j *journal) endLocked(e *event, at time.Time) bool {
 	return true
 }
 
-// omit counts a request that is no event, and the responses of its searches.
+// omit counts a request that the file leaves out, for the reason what. If the request was a search that the
+// comparison with the replay must include, responses has its outcome.
 func (j *journal) omit(what omission, responses ...outcome.Outcome) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -176,7 +184,8 @@ func (j *journal) close() {
 	j.stopping.Do(j.freeze)
 }
 
-// freeze keeps the events as they are, and the counters that belong to them.
+// freeze stops the recording of events. It saves the cluster's status at this moment, so that the counters which
+// the file expects match the recorded events.
 func (j *journal) freeze() {
 	j.advanceInitialState()
 	status := j.readStatus()

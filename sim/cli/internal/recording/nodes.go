@@ -13,8 +13,8 @@ import (
 
 const (
 	maxManagers = 9 // the most cluster managers that a scenario can have
-	// replayLatency is the one-way latency of a replay's network, which stands for the loopback interface. It
-	// errs on the short side, so that a search which had ended before the next one began does so again.
+	// replayLatency is the one-way latency of a replay's network, which models the loopback interface. It errs on
+	// the short side: if a live search ended before the next search began, it must do so in the replay too.
 	replayLatency = 50 * time.Microsecond
 )
 

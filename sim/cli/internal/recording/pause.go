@@ -6,14 +6,16 @@ import (
 	"time"
 )
 
-// backlogTime is how long a node may need after a pause to read what has waited in its sockets.
+// backlogTime is how long a node may need after a pause to read the requests that have waited in its sockets.
 const backlogTime = 100 * time.Millisecond
 
-// correctForPause corrects the times that a paused node could not measure, in searches that are sorted by time.
+// correctForPause corrects the times of the searches that a paused node saw too late: when they arrived, and when
+// their clients gave up. searches must be sorted by time, and stays sorted.
 //
-// The first searches after the pause had arrived during it, so the searches before it still held their permits. A
-// simulated node releases those within microseconds, so the replay starts to send that backlog just before the
-// pause ends, by less than one network latency.
+// The searches that the node saw right after the pause had really arrived during the pause. This backlog found the
+// permits still held by the searches from before the pause. A simulated node releases those permits within
+// microseconds of resuming, so the backlog would come too late at its recorded times. The replay therefore starts
+// to send it half a network latency before the pause ends.
 func correctForPause(searches []search, pause *event) {
 	backlogEnd, next := pause.to+backlogTime, pause.to-replayLatency/2
 	for i := range searches {
@@ -29,7 +31,8 @@ func correctForPause(searches []search, pause *event) {
 			s.at = next
 			next += burstInterval
 		} else if s.response.Disconnected && s.from+s.gaveUpAfter < pause.to+backlogTime {
-			// The client left at an unknown time of the pause.
+			// The client disconnected at an unknown time during the pause, so assume the middle of the time for
+			// which the search was paused.
 			middle := (max(s.from, pause.from) + pause.to) / 2
 			s.gaveUpAfter = min(s.gaveUpAfter, middle-s.from)
 		}

@@ -29,14 +29,15 @@ type request struct {
 	slowestShard         time.Duration       // if positive, the service time of one straggling shard
 	options
 
-	withoutHits     bool // it has no fetch phase
+	withoutHits     bool // The search asks for no hits, so it has no fetch phase.
 	ignoresRules    bool // sent by wlmsim ctl burst --group
 	hasExtraOptions bool // see [extraOptions]
 
-	omitted omission // why no file can have the search; the other fields are then empty
+	// omitted, if set, says why a scenario cannot express the search. The other fields are then empty.
+	omitted omission
 }
 
-// options are the parts of a request for which a trace has no column.
+// options are the parts of a request for which a trace has no column. They are set for a whole load instead.
 type options struct {
 	timeout                   time.Duration
 	setsPartial, allowPartial bool
@@ -76,7 +77,8 @@ func requestOf(ctx context.Context, q *coordinator.Request) request {
 	return r
 }
 
-// detached returns a copy whose strings keep no HTTP request in memory.
+// detached returns a copy of r with cloned strings. The original strings may be parts of an HTTP request, and would
+// keep all of it in memory.
 func (r *request) detached() *request {
 	c := *r
 	for _, text := range []*string{&c.user, &c.roles, &c.index, &c.groupID} {

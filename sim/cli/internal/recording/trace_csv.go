@@ -12,7 +12,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/searchlog"
 )
 
-// fitsRow reports whether a trace can hold the names of a search. It has no escape for the separator of roles.
+// fitsRow reports whether a row of a trace can hold a search's user, roles, index and group. They must have no
+// control characters. A role must also have no ";", which separates roles and cannot be escaped.
 func fitsRow(s *search) bool {
 	r := s.request
 	return !strings.Contains(r.roles, ";") && !strings.ContainsFunc(r.user+r.roles+s.index+s.group, unicode.IsControl)
@@ -25,7 +26,8 @@ func (t *trace) writeCSV(w io.Writer) error {
 		return err
 	}
 
-	// A row cannot have a distribution of its own. Without a measured time, it repeats that of an equal search.
+	// A request can ask for random service times, but a row cannot hold a distribution. If such a search has no
+	// measured duration, as after a 429, its row gets the duration of the last search with an equal request.
 	lastDuration := map[*request]string{}
 	for _, s := range t.searches {
 		r := s.request
@@ -51,8 +53,10 @@ func (t *trace) writeCSV(w io.Writer) error {
 	return rows.Error()
 }
 
-// timeCells returns the time of each shard and of the whole search. Even a search with a fixed time gets its
-// measured duration: one that is 10% shorter than live would leave room for 10% more searches.
+// timeCells returns the cells "takes" and "duration" of a search's row: the service time of each shard, and the
+// time of the whole search. Either may be empty. Even a search with a fixed service time gets its measured
+// duration, because replayed searches that are 10% shorter than the live ones would let 10% more searches through
+// the limit.
 func timeCells(s *search) (takes, duration string) {
 	fixedTime, fixed := s.fixedTime()
 	if fixed {
@@ -61,7 +65,9 @@ func timeCells(s *search) (takes, duration string) {
 	measuredTime, measured := s.measuredTime()
 
 	switch {
-	case measured && (s.response.Partial || s.delayed): // A duration goes to one shard, which a fault may or may not hit.
+	case measured && (s.response.Partial || s.delayed):
+		// Give the time to every shard. The cell "duration" would make only one shard slow, and in the replay the
+		// fault may or may not hit that shard.
 		takes = timeCell(s.perShard(measuredTime))
 	case measured:
 		duration = timeCell(measuredTime)
