@@ -43,7 +43,7 @@ func folderFor(out string, compared []string) string {
 	if out == "" || compared == nil {
 		return out
 	}
-	// A longer directory name is truncated and gets a hash, to stay well below the 255 bytes that file
+	// A name of more than this many bytes is truncated and gets a hash, to stay well below the 255 bytes that file
 	// systems allow.
 	const longest = 120
 	name := strings.NewReplacer("%3D", "=", "%2C", ",").Replace(url.QueryEscape(strings.Join(compared, ",")))

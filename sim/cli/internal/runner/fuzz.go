@@ -133,9 +133,10 @@ func (o *outcome) add(test fuzzed) {
 	}
 }
 
-// problemsOf returns the names of the checks that tell a test that did not pass from other such tests. They are the
-// first check with the test's verdict, and all invariants with it. Further expectations are left out, since one bug
-// can fail dozens, with other names in each test. If no check has the verdict, the only name is "".
+// problemsOf returns the names of the checks by which a test that did not pass is told apart from other such tests.
+// Among the checks that have the test's verdict, these are the first check and all invariants. The test's other
+// expectations are left out, since one bug can fail dozens of them, and their names differ between tests. If no
+// check has the test's verdict, the result is the single name "".
 func problemsOf(r *result.Result) (names []string) {
 	for _, c := range r.Checks {
 		if c.Verdict == r.Verdict && (names == nil || !c.FromScenario()) {
@@ -170,7 +171,8 @@ func (z *fuzzer) runSeed(ctx context.Context, seed uint64) fuzzed {
 		return fuzzed{err: err}
 	}
 
-	// The task's commands name a temporary file, so only the test's own command identifies it.
+	// Replace the result's path and replay command with the test's own. The originals name a temporary file, which
+	// is about to be removed.
 	r.File, r.Repeat, r.StartedAs = test.Name, test.Repeat, ""
 	// Warnings are dropped, because random scenarios deliberately contain steps that fail or have no
 	// effect.
