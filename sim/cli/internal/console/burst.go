@@ -18,20 +18,22 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// Bounds of bursts. Each search in flight takes two file descriptors.
+// These constants bound a burst's number of searches, and their service time. maxSearches also bounds all bursts
+// together, because each search in flight takes two file descriptors.
 const (
 	maxSearches = 500
 	maxTakes    = scenario.Duration(time.Minute)
 )
 
-// Burst is the body of the command burst: concurrent searches, of which a browser can send only six.
+// Burst is the request body of the command "burst", which sends concurrent searches to one node. The server sends
+// them on the caller's behalf, because a browser can have only six requests to a host in flight.
 type Burst struct {
 	Node     string            `json:"node"`
 	User     string            `json:"user"`
 	Role     string            `json:"role"`  // in addition to those that the nodes give the user
-	Group    string            `json:"group"` // name; "": by the rules
+	Group    string            `json:"group"` // name, not ID; if "", the rules choose the group
 	Searches int64             `json:"searches"`
-	Takes    scenario.Duration `json:"takes"` // 0: as the index does
+	Takes    scenario.Duration `json:"takes"` // service time of each shard; if 0, that of the index
 }
 
 // principalOf returns the principal with which the searches of a burst or a load are sent.
@@ -50,7 +52,8 @@ type BurstResult struct {
 	Warning string `json:"warning,omitempty"` // why no limit was enforced
 	Note    string `json:"note,omitempty"`    // how a burst that was not throttled compares with its limit
 
-	// Injected describes an injected failure that was in force at the start, since the burst can use it up.
+	// Injected describes an injected failure (see /_wlmsim/throttle) that was active when the burst began. It is
+	// read at the start because it may be limited to a number of searches, which the burst can use up.
 	Injected string `json:"injected,omitempty"`
 }
 
@@ -130,7 +133,8 @@ func (s *server) sendBurst(r *http.Request, b Burst, progress func(any)) (any, e
 	return result, nil
 }
 
-// groupOfBurst returns the group that a burst joined. Only the nodes know which one the rules chose.
+// groupOfBurst returns the group in which the searches of the burst with this ID ran. It looks in the nodes'
+// reports, because only the nodes know which group the rules chose.
 func groupOfBurst(status *control.Status, id string) (control.Group, bool) {
 	for _, n := range status.Nodes {
 		for _, g := range cmp.Or(n.Report, &control.Report{}).Groups {
@@ -160,7 +164,8 @@ func (b Burst) bucketName(g control.Group, switches wlm.Switches) string {
 	return switches.ChargedName(principalOf(b.User, b.Role), g.By)
 }
 
-// wasFull reports whether other searches held all of a node's own permits of a bucket.
+// wasFull reports whether other searches held all the local permits of a bucket on a node, according to the node's
+// status from before the burst. name is the bucket's user or role, or "".
 func wasFull(node *control.NodeStatus, g control.Group, name string) bool {
 	return g.NodeLimit > 0 && slices.ContainsFunc(node.Buckets, func(b wlm.BucketUsage) bool {
 		return b.Group == g.ID && b.By == g.By && b.Principal == name && !b.Shared && b.Held >= g.NodeLimit

@@ -18,26 +18,28 @@ import (
 // It knows the current ID of the load's group, which changes if the group is deleted and created again, and what
 // the user should be warned of. It is safe for concurrent use.
 type loadWatch struct {
-	groupName string // "": by the rules
+	groupName string // "" if the rules choose the group
 	who       wlm.Principal
 	switches  wlm.Switches
 	group     atomic.Pointer[groupState]
 
 	mu        sync.Mutex
-	unlimited string // why the latest searches met no limit, or ""
+	unlimited string // why no limit applied to the latest searches, or ""
 	stalled   string
 	injected  string
 }
 
-// groupState is a load's group between two changes. Each search reports its response to the state in which it was
-// sent. So a slow search that began before a limit was set cannot cause a warning about that limit.
+// groupState describes a load's group from one change of its ID or enforcement until the next. Each search reports
+// its response to the groupState that was current when the search was sent. So a slow search that began before a
+// limit was set cannot cause a warning that this limit does not apply.
 type groupState struct {
 	id           string
-	whyUnlimited string // explains searches that meet no limit, in case there are any
-	// notEnforced says that a permit is no sign of a limit: in monitor mode, some searches hold one.
+	whyUnlimited string // the warning to show if searches turn out to run without a limit
+	// notEnforced is true if the configuration enforces no limit, as in monitor mode. Some searches may still hold
+	// a permit then, so a permit does not show that a limit applied.
 	notEnforced bool
 
-	// These say which responses have arrived since the last refresh.
+	// These fields say whether a search has ended with a limit applied, or without one, since the last refresh.
 	sawLimited, sawUnlimited atomic.Bool
 }
 

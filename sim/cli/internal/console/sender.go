@@ -13,7 +13,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// runningNode returns the node with a name. Without a name that is the leader, or else any running node.
+// runningNode returns the status of the named node, and fails if that node is not running. The name may be
+// "leader". If it is "", the result is the leader or, if there is none, the first running node.
 func runningNode(status *control.Status, name string) (*control.NodeStatus, error) {
 	if name == scenario.Leader {
 		if name = control.ResolveLeader(status); name == "" {
@@ -47,13 +48,14 @@ func (s *server) sender(r *http.Request, n *control.NodeStatus) func(load.Messag
 	return func(m load.Message) load.Reply { return send(r.Context(), n.URL, m) }
 }
 
-// senderAs is like [server.sender] for any node and context.
+// senderAs is like [server.sender], but the returned function takes the context and the node's URL with each
+// request.
 func senderAs(r *http.Request, via *http.Client) func(ctx context.Context, nodeURL string, m load.Message) load.Reply {
 	client := &load.Client{HTTP: via}
 	client.User, client.Password, _ = r.BasicAuth()
 	return func(ctx context.Context, nodeURL string, m load.Message) load.Reply {
 		if m.User == client.User && client.Password != "" {
-			m.User = "" // the login says it
+			m.User = "" // The login already names this user, so no impersonation header is needed.
 		}
 		return client.DoAt(ctx, nodeURL, m)
 	}
@@ -67,14 +69,14 @@ func errorOfReply(reply load.Reply) error {
 	var body struct {
 		Error struct {
 			RootCause []cause `json:"root_cause"`
-			CausedBy  cause   `json:"caused_by"` // a failure of the fetch phase has no other reason
+			CausedBy  cause   `json:"caused_by"` // the only place where a failure of the fetch phase gives its reason
 		}
 		Shards struct {
 			Total, Failed int
 			Failures      []struct{ Reason cause }
 		} `json:"_shards"`
 	}
-	_ = json.Unmarshal(reply.Body, &body) // any other body has no further cause
+	_ = json.Unmarshal(reply.Body, &body) // A body of another form adds no cause, so the error is ignored.
 	if shards := body.Shards; len(shards.Failures) > 0 {
 		return fmt.Errorf("%d of %d shards failed: %s", shards.Failed, shards.Total, shards.Failures[0].Reason.Reason)
 	}
