@@ -34,7 +34,7 @@ const (
 func Run(ctx context.Context, url string, out, notes io.Writer) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	// A connection that was opened but never used would delay the node's shutdown.
+	// Close the idle connections at the end. One that was opened but never used would delay the node's shutdown.
 	defer http.DefaultClient.CloseIdleConnections()
 	n := node(url)
 	group, err := n.prepare(ctx)
@@ -113,7 +113,8 @@ func (n node) prepare(ctx context.Context) (string, error) {
 	return group, n.awaitRules(ctx)
 }
 
-// createGroup creates a group with a per-user limit. It returns its ID once all nodes have applied it.
+// createGroup creates a group with a per-user limit. It returns the group's ID once all nodes have applied the
+// change.
 func (n node) createGroup(ctx context.Context, name string, limit int) (string, error) {
 	var group struct {
 		ID string `json:"_id"`

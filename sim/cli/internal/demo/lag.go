@@ -16,8 +16,10 @@ import (
 const (
 	lagLimit    = 1
 	lagSearches = 3
-	// holdPath holds a node at the last step of the registration lag. Unlike the first, only a change of
-	// the groups reaches it, and it tells the new group's ID while the request to create it still waits.
+	// holdPath is the route that makes a node wait just before it creates a new group's counters, at the end of the
+	// registration lag. The lag's first step, applier.published, would not do: every change of the cluster state
+	// reaches that step. This step also reports the new group's ID, which the demo needs while the request to
+	// create the group is still waiting.
 	holdPath = "/_wlmsim/holds/" + string(probe.MapWriteBegin)
 )
 
@@ -60,8 +62,8 @@ func ShowLag(ctx context.Context, url string, out io.Writer) error {
 	return nil
 }
 
-// searchInLag creates a group, assigns the burst to it, and sends that while the node is held in the
-// group's registration lag. It returns when the lag is over.
+// searchInLag creates a group, and sends the burst b in that group while the node is held in the group's
+// registration lag. It returns when the lag is over.
 func (n node) searchInLag(ctx context.Context, b *burst) (err error) {
 	if err := n.call(ctx, http.MethodPut, holdPath, "", new(any)); err != nil {
 		return err

@@ -27,7 +27,8 @@ var (
 	margin = regexp.MustCompile(`^(\w+ {2,}| {10})\S`)
 )
 
-// Paragraphs fills each paragraph of a text. One that is indented holds [Commands].
+// Paragraphs wraps each paragraph of a text to the width. An indented paragraph is taken to hold shell commands,
+// and is laid out by [Commands].
 func Paragraphs(text string, width int) string {
 	var filled []string
 	for paragraph := range strings.SplitSeq(strings.TrimSpace(text), "\n\n") {
@@ -68,9 +69,9 @@ func argumentsOf(command string, width int) (parts []string) {
 	return parts
 }
 
-// Sheet wraps each line of a quick reference on its own. Prose begins at the left edge, after a label,
-// or below the prose of a label. Any other indented line is an example, which is broken between its
-// columns or after a comma if possible.
+// Sheet lays out a quick reference, such as that of wlmsim help scenario, by wrapping each line separately. A line
+// is prose if it begins at the left edge, with or without a label, or is indented to align with the text after a
+// label. Any other indented line is an example, which is broken between its columns or after a comma if possible.
 func Sheet(text string, width int) string {
 	return fitLines(text, width, func(line string) string {
 		if match := margin.FindStringSubmatch(line); match != nil {
@@ -81,13 +82,16 @@ func Sheet(text string, width int) string {
 		if indent == "" {
 			return fillWords("", "", line, width)
 		}
-		rest := indent + hang + hang // This is deeper than the keys of a YAML list item.
+		// Indent continuation lines more than the keys of a YAML list item, so that they are not read as further
+		// keys.
+		rest := indent + hang + hang
 		parts := splitToFit(line[len(indent):], width-len(rest), "  ", ", ", " ")
 		return strings.Join(fill(indent, rest, parts, width), "\n") + "\n"
 	})
 }
 
-// splitToFit splits a text after the first separator, and the parts that are still too wide after the next.
+// splitToFit splits a text that is too wide after each occurrence of the first separator. Parts that are still too
+// wide are split at the next separator, and so on.
 func splitToFit(text string, width int, separators ...string) (parts []string) {
 	if len(separators) == 0 || columns.Width(text) <= width {
 		return []string{text}
@@ -104,7 +108,8 @@ type Definition struct {
 	Text string
 }
 
-// Definitions aligns the texts in a column beside their terms, or below them if that would be too narrow.
+// Definitions lays out a list with its texts aligned in a column beside the terms. If that column would be too
+// narrow, each text goes below its term.
 func Definitions(list []Definition, width int) string {
 	column := 0
 	for _, d := range list {
@@ -121,8 +126,8 @@ func Definitions(list []Definition, width int) string {
 	return w.String()
 }
 
-// fitLines keeps the lines that fit. Of any other, it puts the comment first, and then the code, which
-// it passes through wrap if that is still too wide.
+// fitLines leaves the lines that fit the width unchanged. If an indented line is too wide, its "# comment" moves to
+// lines of its own above the code. What is still too wide is passed through wrap.
 func fitLines(text string, width int, wrap func(line string) string) string {
 	var w strings.Builder
 	for line := range strings.Lines(text) {

@@ -20,20 +20,22 @@ const (
 	Passwords = "passwords.json"
 )
 
-// Dir is the directory as one start uses it.
+// Dir is the directory of `up --secure`, as one start of a cluster uses it. It remembers what that start has
+// changed, so that Close can undo the changes.
 type Dir struct {
 	path    string
-	id      string // in the names of this start's backups
-	created bool   // by Open
-	used    bool   // by an earlier start
+	id      string // the ID of this start, which ends the names of its backups
+	created bool   // whether Open created the directory
+	used    bool   // whether an earlier start has used the directory
 
-	files          []file // those that Close must restore
+	files          []file // the files that Close must restore
 	users          []byte // content of the users file, once it is written
 	wrotePasswords bool
 }
 
-// Open creates the directory if necessary, and changes no file. It fails if the directory has files, but no start
-// has used it, or if a file cannot be overwritten.
+// Open creates the directory if necessary, and changes no file. It fails if the directory has files but no users
+// file, since those files are then not wlmsim's. It also fails if a generated file exists and cannot be
+// overwritten.
 func Open(path string) (*Dir, error) {
 	_, err := os.Lstat(path)
 	d := &Dir{path: path, id: rand.Text(), created: err != nil}
@@ -62,7 +64,8 @@ func (d *Dir) hasUsersFile() bool {
 	return err == nil
 }
 
-// hasFiles ignores hidden entries, like .DS_Store and .gitignore, and those that the operating system adds.
+// hasFiles reports whether the directory has any entries. It ignores hidden ones, like .DS_Store and .gitignore,
+// and those that the operating system adds.
 func (d *Dir) hasFiles() bool {
 	entries, _ := os.ReadDir(d.path) // An error surfaces when the files are written.
 	return slices.ContainsFunc(entries, func(entry os.DirEntry) bool {
@@ -71,10 +74,12 @@ func (d *Dir) hasFiles() bool {
 	})
 }
 
-// Replace backs up the old files, writes the users file and calls writeCertificates. The directory then
-// has no password file, because health checks take one as a sign of readiness.
+// Replace backs up the old files, writes the users file and calls writeCertificates. It leaves the directory
+// without a password file until [Dir.WritePassword], because health checks take that file as a sign that the
+// cluster is ready.
 func (d *Dir) Replace(users []byte, writeCertificates func() error) error {
-	// Close restores in this order. The users file is last, so that it still marks the directory after a kill.
+	// Close restores the files in this order. The users file comes last, because it marks the directory as
+	// wlmsim's: if the process is killed while restoring, the next Open must still accept the directory.
 	for _, name := range []string{Password, Passwords, CA, Cert, Key, Users} {
 		f := file{d.path, name}
 		if err := f.backUp(d.id); err != nil {
@@ -95,8 +100,9 @@ func (d *Dir) WritePassword(name string, text []byte) error {
 	return os.WriteFile(filepath.Join(d.path, name), text, 0o600)
 }
 
-// Commit makes a successful Replace final, even if it returns an error. It removes the backups, also those of
-// killed starts. If a later start has replaced the files, it leaves the backups of others, which that one may need.
+// Commit makes a successful Replace final, even if Commit returns an error. It removes this start's backups, and
+// any that killed starts have left behind. If a later start has replaced the files meanwhile, Commit removes only
+// this start's backups, because the later start may still need its own.
 func (d *Dir) Commit() error {
 	latest := d.wroteVersion(current)
 	var errs []error
@@ -119,7 +125,9 @@ func (d *Dir) Close() error {
 		if err := d.restore(); err != nil {
 			return err
 		}
-		// A --data-dir inside a new directory must not make Open refuse the next start.
+		// If the directory was new, restoring has removed the users file. Other files may remain, such as a
+		// --data-dir inside the directory. Leave an empty users file then, or the next Open would reject the
+		// directory.
 		if d.hasFiles() && !d.hasUsersFile() {
 			return os.WriteFile(filepath.Join(d.path, Users), nil, 0o600)
 		}
@@ -130,12 +138,15 @@ func (d *Dir) Close() error {
 	return nil
 }
 
-// restore puts the backups in the place of this start's files. If a later start has replaced those, they are now
-// its backups, and are exchanged there: should it fail too, it then restores the files from before both.
+// restore replaces the files that this start has written with this start's backups.
+//
+// A later start may have replaced those files meanwhile, and now keeps them as its own backups. restore then
+// overwrites those backups instead. If the later start fails too, it thus restores the files from before both
+// starts.
 func (d *Dir) restore() error {
 	versions := append([]string{current}, d.usersFile().backupIDs()...)
 	own := slices.IndexFunc(versions, d.wroteVersion)
-	if own < 0 { // A later start has succeeded.
+	if own < 0 { // This start's files are gone, because a later start has committed its own.
 		return nil
 	}
 
@@ -147,7 +158,8 @@ func (d *Dir) restore() error {
 		case !errors.Is(err, fs.ErrNotExist):
 			errs = append(errs, f.restore(backup, target))
 		case f.isPassword() && !d.wrotePasswords:
-			// If there is one, it comes from an earlier start that has become ready meanwhile.
+			// Keep any password file. This start has not written it, so it comes from an earlier start that has
+			// become ready meanwhile.
 		default:
 			errs = append(errs, removeCreated(target))
 		}
@@ -155,9 +167,12 @@ func (d *Dir) restore() error {
 	return errors.Join(errs...)
 }
 
-// wroteVersion reports whether this start has written what is in the [current] files, or in another's backups.
+// wroteVersion reports whether this start wrote one version of the files. id selects the version: [current] for the
+// files themselves, or the ID of another start for that start's backups.
 func (d *Dir) wroteVersion(id string) bool {
-	if d.users == nil { // Replace has only just failed.
+	if d.users == nil {
+		// Replace failed before it had written the users file. That was only a moment ago, so assume that no other
+		// start has replaced the files.
 		return id == current
 	}
 	return hasContent(d.usersFile().path(id), d.users)

@@ -11,13 +11,15 @@ import (
 	"time"
 )
 
-// ErrBackup means that an old file could be replaced, but its backup could not be written, as on a full disk.
+// ErrBackup means that the backup of an old file could not be written, as on a full disk, although the file itself
+// is writable.
 var ErrBackup = errors.New("back up the old files")
 
 // file is a generated file with its backups. A start creates a password file anew, and overwrites the others.
 type file struct{ dir, name string }
 
-// current stands for the file itself, where the ID of a start stands for its backup.
+// current is the ID that selects a file itself. Any other ID selects the backup that the start with that ID has
+// made.
 const current = ""
 
 func (f file) isPassword() bool { return f.name == Password || f.name == Passwords }
@@ -32,7 +34,8 @@ func (f file) path(id string) string {
 	return filepath.Join(f.dir, f.backupPrefix()+id)
 }
 
-// backupIDs returns the starts that have a backup of the file, or none if the directory cannot be listed.
+// backupIDs returns the IDs of the starts that have a backup of the file, or none if the directory cannot be
+// listed.
 func (f file) backupIDs() (ids []string) {
 	entries, _ := os.ReadDir(f.dir)
 	for _, entry := range entries {
@@ -67,7 +70,8 @@ func (f file) backUp(id string) error {
 	return nil
 }
 
-// restore moves a backup to target. If a copy cannot be written back, it is renamed, which needs no free space.
+// restore moves a backup to target. Except for a password file, it first tries to overwrite target in place, which
+// keeps target's owner and links. If that fails, it renames the backup, which needs no free space.
 func (f file) restore(backup, target string) error {
 	if !f.isPassword() && writeBack(backup, target) == nil {
 		return os.Remove(backup)
@@ -75,7 +79,8 @@ func (f file) restore(backup, target string) error {
 	return os.Rename(backup, target)
 }
 
-// writeBack overwrites target with its backup. It truncates last, so that the file keeps its blocks on a full disk.
+// writeBack overwrites target with its backup. It truncates only after writing, because truncating first would free
+// the file's blocks, and a full disk might not give them back.
 func writeBack(backup, target string) error {
 	old, err := os.ReadFile(backup)
 	if err != nil {
@@ -99,11 +104,13 @@ func writeBack(backup, target string) error {
 
 func copyModTime(from, to string) {
 	if info, err := os.Stat(from); err == nil {
-		_ = os.Chtimes(to, time.Time{}, info.ModTime()) // Only the owner may, and no node reads the time.
+		// An error is ignored: only a file's owner may set its time, and no node reads that time.
+		_ = os.Chtimes(to, time.Time{}, info.ModTime())
 	}
 }
 
-// removeCreated removes the file that a write to path has created, if any. A symbolic link to it stays.
+// removeCreated removes the file that a write to path has created, if any. If path is a symbolic link, it removes
+// the link's target, and keeps the link.
 func removeCreated(path string) error {
 	if !isRegular(path) {
 		return nil

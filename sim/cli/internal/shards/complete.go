@@ -44,7 +44,8 @@ func campaignGaps(campaign []report.Shard) (gaps []string) {
 	finished := coverage{}
 	stopped := map[shardID]report.Shard{}
 	for _, s := range campaign {
-		// Each incomplete run has a result, by which [Unfinished] reports it until a retry replaces it.
+		// A shard counts as finished even if some of its runs were stopped midway. Each such run has a result, and
+		// [Unfinished] reports that result until a retry replaces it.
 		if s.Finished+s.Incomplete >= s.Planned {
 			finished.add(s)
 		} else {

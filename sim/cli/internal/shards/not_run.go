@@ -11,9 +11,10 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// Planned is a run that a command without --seeds was to start.
+// Planned is a run that a command without --seeds intended to start. If the run gets no result, the JSON report
+// lists it under not_run.
 type Planned struct {
-	Name string // its entry in not_run
+	Name string // the run's entry in not_run; see [RunName]
 	// Command identifies the run. It is "" if an earlier release wrote the entry, or if the entry stands
 	// for unknown runs, such as those of a truncated file.
 	Command string
@@ -25,8 +26,9 @@ func RunName(file, profile string, compared []string) string {
 	return strings.Join(append([]string{path.Clean(file), profile}, compared...), " ")
 }
 
-// WithoutResult returns the NotRun and NotRunRepeat of a [report.Document], for the runs that have none of
-// the results. For a run without a command, any result with its name will do.
+// WithoutResult finds the planned runs that have no result among results. It returns their names, and their
+// commands by name, for the fields NotRun and NotRunRepeat of a [report.Document]. A run is matched by its command
+// or, if it has none, by its name.
 func WithoutResult(runs []Planned, results []*result.Result) (names []string, commands map[string][]string) {
 	ranByName, ranByCommand := map[string]bool{}, map[string]bool{}
 	for _, r := range results {

@@ -20,8 +20,8 @@ type Snapshot struct {
 	contents
 }
 
-// contents is what a worker gets from its parent. It has bytes instead of strings, because JSON would
-// replace those that are not UTF-8.
+// contents is the part of a snapshot that a worker gets from its parent. It has byte slices instead of strings,
+// because JSON would alter a string that is not valid UTF-8.
 type contents struct {
 	Text   []byte // nil until the scenario has been read
 	Traces []trace
@@ -68,8 +68,8 @@ func (s *Snapshot) Digest() string {
 	return fmt.Sprintf("%.6x", all.Sum(nil))
 }
 
-// Open opens the scenario file or one of its traces. If a trace differs from what was first read to its
-// end, reading its end fails, and so does closing it.
+// Open opens the scenario file or one of its traces. Once a trace has been read to its end, later reads of it are
+// compared with that first read. If the trace has changed, Read fails at the end of the file, and so does Close.
 func (s *Snapshot) Open(path string) (io.ReadCloser, error) {
 	if text := s.Text(); path == s.path && text != nil {
 		return io.NopCloser(bytes.NewReader(text)), nil
@@ -102,8 +102,8 @@ func changedError(path string) error {
 	return fmt.Errorf("the trace %s has changed since this command started: run the command again", path)
 }
 
-// textReader reads the scenario file for the first time. The snapshot keeps what its caller has read, so
-// the caller's limit on the size applies.
+// textReader reads the scenario file for the first time, and stores the text in the snapshot on Close. It stores
+// only what its caller has read, so the caller's limit on the file's size also bounds the snapshot.
 type textReader struct {
 	snapshot *Snapshot
 	file     *os.File
@@ -123,8 +123,8 @@ func (r *textReader) Close() error {
 	return r.file.Close()
 }
 
-// traceReader hashes the very bytes that its caller reads, since the file could change after any
-// separate check.
+// traceReader reads a trace, and checks that it has not changed. It hashes the same bytes that its caller reads,
+// because the file could change between a separate check and the read.
 type traceReader struct {
 	snapshot *Snapshot
 	file     *os.File
@@ -150,7 +150,8 @@ func (r *traceReader) Read(p []byte) (int, error) {
 	return n, io.EOF
 }
 
-// Close reads the rest of a known trace, because a change may be the reason why the caller gave up on it.
+// Close reads and checks the rest of a trace whose digest is known. The caller may have stopped early because a
+// change made the trace invalid, and the user should then be told of the change.
 func (r *traceReader) Close() (err error) {
 	defer r.file.Close()
 	if r.want != nil {
