@@ -10,8 +10,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/livenet"
 )
 
-// resolveFlag replaces the host:port of a flag with the ip:port to listen on, so that the checks and
-// the listener see the same address. An empty flag stays empty.
+// resolveFlag resolves a flag's host:port in place to an ip:port, so that the checks of the address, such as
+// [offLoopback], see the same address as the listener. An empty flag stays empty.
 func resolveFlag(ctx context.Context, flag string, address *string) error {
 	if *address == "" {
 		return nil
@@ -35,9 +35,9 @@ func hostNames(addresses ...string) (names []string) {
 	return names
 }
 
-// resolveControl rewrites the host of the control API's URL where the server would reject it. No
-// host means this machine. Without TLS, the server accepts no name but localhost, which protects
-// browsers from DNS rebinding, so any other name is replaced with its address.
+// resolveControl rewrites the host in the control API's URL if the server would reject that host. An empty host
+// becomes localhost. Without TLS, any other host name is replaced with its IP address, because the server then
+// accepts no name but localhost, to protect browsers from DNS rebinding.
 func resolveControl(ctx context.Context, at *url.URL) error {
 	if at.Hostname() == "" {
 		at.Host = net.JoinHostPort("localhost", at.Port())

@@ -11,9 +11,10 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/shellsyntax"
 )
 
-// targetOf returns the flags that a suggested command needs to reach the same cluster as this one. Flags that
-// came from environment variables are among them, since the user may paste the command into another terminal.
-// A password is never among them. If the user has typed one, a placeholder shows where to type it again.
+// targetOf returns the flags that a suggested ctl command needs to reach the same cluster as the running command.
+// They include flags that came from environment variables, since the user may paste the suggestion into another
+// terminal. They never include a password. If the user has typed a password, a placeholder shows where to type it
+// again.
 func (f *ctlFlags) targetOf(flags *pflag.FlagSet) control.Target {
 	address := ""
 	if flags.Changed("control") {
@@ -48,8 +49,9 @@ func (f *ctlFlags) targetAt(address string, flags *pflag.FlagSet) control.Target
 	return control.Target(shellsyntax.Join(runtime.GOOS, words...))
 }
 
-// hasTypedPassword reports whether ctl logs in with a password from --password or from the address. A suggested
-// command finds any other password by itself, in WLMSIM_PASSWORD or under --secure, and a placeholder would override it.
+// hasTypedPassword reports whether ctl logs in with a password that was typed, in --password or in the address.
+// Only then does a suggested command need a placeholder. It finds any other password by itself, in WLMSIM_PASSWORD
+// or in the --secure directory, and a placeholder would override that password.
 func (f *ctlFlags) hasTypedPassword(flags *pflag.FlagSet) bool {
 	if f.password != "" {
 		return onCommandLine(flags.Lookup("password"))

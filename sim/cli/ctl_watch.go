@@ -15,18 +15,21 @@ import (
 )
 
 const (
-	// ctlPatience is how long a command runs before ctl looks for obstacles. A default burst takes less.
+	// ctlPatience is how long a command runs before ctl looks for faults that may be delaying it, and the interval
+	// between further looks. A burst with the default flags ends sooner.
 	ctlPatience = 2 * time.Second
-	// longestSilence is when ctl says that it is waiting although it has found no obstacle. It allows for
-	// a status that is slow because a node does not respond.
+	// longestSilence is the time after which ctl says that it is still waiting, even if it has found no fault to
+	// blame. It leaves time for a status request that is slow because a node does not respond.
 	longestSilence = 3 * ctlPatience
 )
 
-// obstacleFinder describes what a command can be waiting for in a cluster with a status, and how to end that.
+// An obstacleFinder lists the obstacles in a cluster's status: the conditions that a command may be waiting for,
+// such as a paused node. The text of a fault also suggests the command that ends it.
 type obstacleFinder func(*control.Status, control.Target) []string
 
-// watchCommand says what a command waits for, until stop is called. Each obstacle is named once. prepare is
-// called at once, in the background, and may send requests.
+// watchCommand polls the cluster's status until stop is called, and prints what a slow command may be waiting for.
+// Each obstacle is printed once. prepare returns the function that finds the obstacles. It is called at once, in
+// the background, and may send requests.
 func watchCommand(
 	ctx context.Context, log io.Writer, client *console.Client, prepare func(context.Context) obstacleFinder,
 ) (stop func()) {
@@ -76,7 +79,7 @@ func pollObstacles(ctx context.Context, client *console.Client, find obstacleFin
 			return
 		}
 		status, err := client.Do(ctx, "status", control.Request{})
-		if err != nil { // The command's own request reports a cluster that is gone.
+		if err != nil { // If the cluster is gone, the command's own request reports that.
 			continue
 		}
 		select {
@@ -128,7 +131,8 @@ func updateObstacles(s *control.Status, target control.Target) (obstacles []stri
 	return obstacles
 }
 
-// isUpdateStep reports whether only updates of the cluster state pass a step, and no searches.
+// isUpdateStep reports whether a named step (a point at which a node can be held) is reached only by updates of the
+// cluster state, and never by searches.
 func isUpdateStep(step probe.Step) bool {
 	return strings.HasPrefix(string(step), "applier.") ||
 		slices.Contains([]probe.Step{probe.ClusterProposed, probe.MapWriteBegin, probe.MapWriteEnd}, step)

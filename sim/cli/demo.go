@@ -74,7 +74,8 @@ func runDemo(ctx context.Context, s streams) error {
 	if err != nil {
 		return err
 	}
-	// The live nodes must have stopped, because a simulation takes over the deterministic build's scheduler.
+	// Run the simulations only after the live nodes have stopped, because in the deterministic build a simulation
+	// takes over the process's scheduler.
 	if err := demo.ShowReview(ctx, scenarios.FS(), s.out); err != nil {
 		return verdictError{check.Failed, err.Error()}
 	}
@@ -85,7 +86,8 @@ func runDemo(ctx context.Context, s streams) error {
 // the path of the page. It first writes the examples into dir, so that the page's replay commands name
 // files that exist outside a clone too.
 func writeReviewPage(ctx context.Context, s streams, dir, build string) error {
-	// The text format would leave the summary of a failure out of the error, and only the error is shown.
+	// Use the JSON format, although the output is discarded. With the text format, the error of a failed run would
+	// lack the summary, and only that error is shown.
 	args := []string{"--profile=submitted,reviewed", "--format=json", "--out=" + dir, "--"}
 	for _, name := range demo.ReviewExamples() {
 		text, err := fs.ReadFile(scenarios.FS(), name)
@@ -122,7 +124,8 @@ func withDemoCluster(ctx context.Context, use func(url string) error) error {
 	defer stop()
 	description, out := io.Pipe()
 	up := newUp(streams{out: out, err: io.Discard})
-	// Under fast failure detection, a busy machine could cause an election, and so fail a write.
+	// Use OpenSearch's slower failure detection. With fast detection, a busy machine could cause an election, and
+	// so fail a write.
 	up.SetArgs([]string{"--http=127.0.0.1:0", "--format=json", "--allow-holds", "--failure-detection=opensearch"})
 	up.SilenceErrors, up.SilenceUsage = true, true
 	stopped := make(chan error, 1)

@@ -23,8 +23,8 @@ import (
 // has written the example scenarios.
 const examplesDir = "scenarios"
 
-// firstExamples ends the list on a terminal, which shows only its last screen. scenarios/README.md begins
-// with the same files.
+// firstExamples is printed after the list of examples on a terminal, where only the end of the long list stays
+// visible. scenarios/README.md begins with the same files.
 const firstExamples = `
 Start with these five, in order. "wlmsim examples scenarios" writes them out.
   1. throttle/each-user-has-a-bucket.yaml

@@ -7,14 +7,15 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/ciformat"
 )
 
-// invalidFilesError stops a command before it has any result. It keeps the files that are to blame, so that
-// [campaignFlags.reportInvalid] can show them to a CI service.
+// invalidFilesError is the error of a command that invalid files have stopped before it had any result. It lists
+// those files, so that [campaignFlags.reportInvalid] can show them to a CI service.
 type invalidFilesError struct {
 	error
 	files []ciformat.InvalidFile
 }
 
-// countInvalid returns a usage error that only counts the files, for errors that have been printed already.
+// countInvalid returns a usage error whose message only counts the invalid files, as in "invalid scenario files: 2
+// of 5". Use it if each file's error has already been printed.
 func countInvalid(what string, files []ciformat.InvalidFile, total int) error {
 	return usageError{invalidFilesError{fmt.Errorf("%s: %d of %d", what, len(files), total), files}}
 }
@@ -31,8 +32,8 @@ func joinInvalid(files []ciformat.InvalidFile) error {
 	return usageError{invalidFilesError{errors.Join(errs...), files}}
 }
 
-// reportInvalid writes the files of an [invalidFilesError] in place of the report, if its format is for a CI service.
-// It returns err, together with any error from writing.
+// reportInvalid writes a report that lists the invalid files, if err is an [invalidFilesError] and --format is one
+// that a CI service reads. It returns err, together with any error from writing.
 func (w *campaignFlags) reportInvalid(err error) error {
 	if invalid, ok := errors.AsType[invalidFilesError](err); ok {
 		return errors.Join(err, ciformat.WriteInvalid(w.Stdout, w.Format, invalid.files))

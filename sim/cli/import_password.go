@@ -16,7 +16,8 @@ import (
 // restores the terminal and returns [context.Canceled]. The command must then exit, because the read
 // itself cannot be cancelled.
 func promptPassword(ctx context.Context, terminal *os.File, out io.Writer, user string) (string, error) {
-	// Usually a second signal kills the process. Here that would leave the echo off.
+	// Catch the signals for as long as the prompt lasts. Elsewhere a second signal kills the process, but here that
+	// would leave the terminal's echo off.
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	fd := int(terminal.Fd())
@@ -43,8 +44,9 @@ func promptPassword(ctx context.Context, terminal *os.File, out io.Writer, user 
 	}
 }
 
-// awaitEchoOff waits until [term.ReadPassword] has changed the terminal, so that it cannot do so after an
-// early signal has had the terminal restored. The wait is bounded, since the echo may have been off anyway.
+// awaitEchoOff waits until [term.ReadPassword] has turned off the terminal's echo. After a very early signal,
+// ReadPassword could otherwise do so after the caller has restored the terminal. The wait is bounded, because no
+// change is visible if the echo was already off.
 func awaitEchoOff(fd int, original *term.State) {
 	for deadline := time.Now().Add(time.Second); time.Now().Before(deadline); {
 		now, err := term.GetState(fd)

@@ -29,8 +29,9 @@ func (f *nodeFlags) warnWithoutAdmins(log io.Writer, addresses ...string) {
 	}
 }
 
-// offLoopback reports whether other machines may reach an address. An empty one is not in use.
-// Anything but an IP address could stand for any, so call [resolveFlag] first.
+// offLoopback reports whether other machines may be able to reach an address. It is false for an empty address,
+// which is not in use. It is true for any host name, which could resolve to any address, so call [resolveFlag]
+// first.
 func offLoopback(address string) bool {
 	at, err := netip.ParseAddrPort(address)
 	return address != "" && (err != nil || !at.Addr().IsLoopback())

@@ -12,9 +12,9 @@ import (
 // repeatWindow is how long the repeats of a warning stay out of the log of live nodes.
 const repeatWindow = time.Minute
 
-// omitRepeats returns a handler that passes a warning on only twice per [repeatWindow], the second time
-// with a note that says so. A node can log the same warning for every task of every search, which
-// would bury the rest of the log. Warnings that differ in any attribute are no repeats.
+// omitRepeats returns a handler that logs the same warning at most twice per [repeatWindow]. The second time, it
+// adds a note that further repeats are omitted. A node can log the same warning for every task of every search,
+// which would bury the rest of the log. Warnings that differ in any attribute count as different warnings.
 func omitRepeats(next slog.Handler) slog.Handler {
 	return &repeatFilter{Handler: next, recent: &recentWarnings{byText: map[string]repeats{}}}
 }
@@ -52,7 +52,8 @@ func (f *repeatFilter) Handle(ctx context.Context, r slog.Record) error {
 	return nil
 }
 
-// recentWarnings counts the warnings that are within their window. It is safe for concurrent use.
+// recentWarnings counts how often each warning has occurred in its window, which begins at its first occurrence and
+// lasts for [repeatWindow]. It is safe for concurrent use.
 type recentWarnings struct {
 	mu     sync.Mutex
 	byText map[string]repeats

@@ -12,11 +12,12 @@ import (
 	"github.com/wlmsim/wlmsim/internal/safetext"
 )
 
-// noteRepeatedFlags prints a note for each flag that keeps one value, but has been given different ones, as in
-// `--role a --role b`. That is no error, since a script may append a flag to override its own default.
-// args is the whole command line, which flags has already parsed.
+// noteRepeatedFlags prints a note for each single-valued flag that was given several different values, as in
+// `--role a --role b`. That is not an error, since a script may append a flag to override its own default. args is
+// the whole command line, which flags has already parsed.
 func noteRepeatedFlags(w io.Writer, flags *pflag.FlagSet, args []string) {
-	// Workers and the nodes of `up` get the assignments of their parent, which has printed the note.
+	// Print nothing in a worker process or in a node that `up` has started. They get their flags from their parent,
+	// which has already printed the note.
 	isWorker := flags.Changed("jobs") && flags.Changed("exit-with-parent")
 	if isWorker || flags.Changed("follow-input") {
 		return
@@ -36,8 +37,9 @@ func noteRepeatedFlags(w io.Writer, flags *pflag.FlagSet, args []string) {
 	}
 }
 
-// singleValues returns all values in args of each flag that keeps only one, by the flag's name. Each key of a
-// flag with assignments counts as such a flag, with a name like "set groups.g.node_limit".
+// singleValues returns, by flag name, all the values that args gives to each single-valued flag. For the flags that
+// take KEY=VALUE, such as --set, each key counts as a single-valued flag of its own, with a name like "set
+// groups.g.node_limit".
 func singleValues(flags *pflag.FlagSet, args []string) map[string][]string {
 	given := map[string][]string{}
 	recordAssignment := func(flag, assignment string) {

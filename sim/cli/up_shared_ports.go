@@ -14,12 +14,12 @@ import (
 	"github.com/wlmsim/wlmsim/sim/live"
 )
 
-// loopbackTimeout bounds the delay of a start if a firewall drops connections. Otherwise, the kernel accepts or
-// refuses them at once.
+// loopbackTimeout bounds how long [acceptingAddresses] can delay a start. It matters only if a firewall drops
+// connections, since the kernel otherwise accepts or refuses a loopback connection at once.
 const loopbackTimeout = 200 * time.Millisecond
 
-// localhostAddresses returns both addresses of localhost for each node's HTTP port. It returns nil if the nodes
-// pick free ports, or do not listen on localhost.
+// localhostAddresses returns each node's HTTP port on both 127.0.0.1 and ::1. It returns nil if the nodes pick free
+// ports, or do not listen on localhost.
 func localhostAddresses(firstNode string, nodes int) (all []netip.AddrPort) {
 	first, err := netip.ParseAddrPort(firstNode)
 	if err != nil { // live.Up reports it.
@@ -38,9 +38,11 @@ func localhostAddresses(firstNode string, nodes int) (all []netip.AddrPort) {
 	return all
 }
 
-// acceptingAddresses returns the addresses at which a server accepts connections. It sends nothing. Listening does
-// not show such a server: localhost has two addresses, and macOS and Windows let a program listen on one of them
-// while another listens on all.
+// acceptingAddresses returns those of the addresses at which a server already accepts connections. It connects, but
+// sends nothing.
+//
+// A node's own attempt to listen would not always fail because of such a server. The server may use localhost's
+// other address, and macOS and Windows let one program listen on a single address while another listens on all.
 func acceptingAddresses(
 	ctx context.Context, dial func(ctx context.Context, network, address string) (net.Conn, error), addresses []netip.AddrPort,
 ) []string {
@@ -60,7 +62,8 @@ func acceptingAddresses(
 	return slices.DeleteFunc(accepting, func(address string) bool { return address == "" })
 }
 
-// warnOfSharedPorts names the addresses of other servers. That is no error, since a numeric address can still work.
+// warnOfSharedPorts warns that other servers listen on the nodes' ports, at the addresses in others. That is not an
+// error, since clients can still reach the nodes by an IP address instead of localhost.
 func warnOfSharedPorts(w io.Writer, others []string) {
 	if len(others) > 0 {
 		fmt.Fprintf(w, "warning: another server listens on %s, so requests to localhost can reach it instead of this cluster: "+
