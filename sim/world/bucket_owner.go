@@ -26,7 +26,9 @@ func (w *world) ownerOf(b bucketowner.Bucket) ([]*member, error) {
 		by = g.Throttling.Dimension()
 	}
 	_, sharedLimit := g.Throttling.Limits()
-	if throttleby.NeedsSecurityPlugin(by) { // Only users and roles are marked on their way to the nodes.
+	// The nodes see the names of users and roles with a prefix (see [player.Mark]), and choose the
+	// owner by that name. Other principals have no prefix.
+	if throttleby.NeedsSecurityPlugin(by) {
 		b.Principal = w.player.Principals.Marked(b.Principal)
 	}
 	owner, err := b.Owner(w.switches, g.ID, by, sharedLimit, state.Owners())

@@ -133,8 +133,9 @@ func (c *Cluster) Await(ctx context.Context, id string) (any, error) {
 func (c *Cluster) Holds(e scenario.Expression) (holds bool, found string, err error) {
 	extended := c.w.player.File()
 	p, err := extended.Compile(e, scenario.InRun)
-	// A search can have any ID, also the name of a node or a function. The IDs are only declared if
-	// the expression needs them, so that they hide no such name.
+	// A search can have any ID, even the name of a node or a function. So declare the IDs only if the
+	// expression does not compile without them. Otherwise an ID would hide the node or function of the
+	// same name.
 	if err != nil {
 		extended = c.w.player.FileWithSearches()
 		p, err = extended.Compile(e, scenario.InRun)

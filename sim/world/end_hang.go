@@ -12,9 +12,13 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// drainBound returns how long a request may take after the last fault. It is the sum of three times: [SettleBound];
-// the time that a node needs for a full search queue and the shard searches of the largest request, if each takes as
-// long as the scenario's slowest; and that request's overhead, if its shards are searched one by one.
+// drainBound returns how long a request may take after the last fault has ended. A request that takes longer
+// counts as hung.
+//
+// The bound is a sum of three times. The first is [SettleBound]. The second is the time that a node needs for a
+// full search queue plus the shard searches of the largest request, if each takes as long as the scenario's
+// slowest search. The third is the [overheadPerShard] of all shards of that request, as if they were searched one
+// by one.
 func drainBound(p *player.Player) time.Duration {
 	f := p.File()
 	shardSearches := mostShardSearches(f)
@@ -28,8 +32,8 @@ func drainBound(p *player.Player) time.Duration {
 	return SettleBound(f) + time.Duration(min(searching+overhead, float64(runlimit.Length)))
 }
 
-// overheadPerShard returns how long the search of one shard can spend on the network and in cluster.delays. A delay
-// that exceeds [SettleBound] by itself stands for a hang, and is left out.
+// overheadPerShard returns how long the search of one shard can spend on the network and in cluster.delays. A
+// delay that exceeds [SettleBound] by itself is meant to simulate a hang, so it is not counted.
 func overheadPerShard(f *scenario.File) time.Duration {
 	const phases = 2 // A query and a fetch each have a request and a response.
 	perPhase := 2 * slowestLatency(f)
@@ -79,9 +83,9 @@ func shardsOf(f *scenario.File, expression string) int {
 	return shards
 }
 
-// overdueRequests returns the requests that have had no response for bound, oldest first. Other clients may still
-// be retrying, and their requests are left out. The oldest is always included, since a node can record a request a
-// little later than its client has sent it.
+// overdueRequests returns the requests that have had no response for bound, oldest first. Newer requests, such as
+// those of clients that are still retrying, are left out. The oldest pending request is always included, since a
+// node can record a request a little later than its client has sent it.
 func (w *world) overdueRequests(bound time.Duration) []history.Event {
 	pending := w.record.pendingRequests()
 	for i, e := range pending {
@@ -92,7 +96,8 @@ func (w *world) overdueRequests(bound time.Duration) []history.Event {
 	return pending
 }
 
-// noteHang records that some requests have no response after bound, and returns the error for settles.
+// noteHang records that some requests have had no response for bound. It returns the error with which the
+// invariant "settles" fails.
 func (w *world) noteHang(pending []history.Event, bound time.Duration) error {
 	w.hangsSince = w.firstSent(pending)
 	err := fmt.Errorf("requests without a response within the bound of %v: %s", bound, w.listRequests(pending))
@@ -107,7 +112,7 @@ func (w *world) noteHang(pending []history.Event, bound time.Duration) error {
 	return err
 }
 
-// firstSent returns the time of the file at which the first of some requests was sent.
+// firstSent returns when the first of the requests was sent, measured from the scenario's time 0.
 func (w *world) firstSent(requests []history.Event) (sent check.Time) {
 	if len(requests) > 0 {
 		sent.Elapsed, sent.Valid = w.fileClock.Convert(requests[0].At)

@@ -14,7 +14,8 @@ func (w *world) WatchQueues() (advanced func() bool) {
 	wasQueued, before := w.HasQueuedChanges(), w.sumOfAppliedVersions()
 	return func() bool {
 		queued, now := w.HasQueuedChanges(), w.sumOfAppliedVersions()
-		moved := (wasQueued || queued) && now != before // The sum can fall, since a node that is down is left out.
+		// Test for any change, since the sum falls when a node goes down.
+		moved := (wasQueued || queued) && now != before
 		wasQueued, before = queued, now
 		return moved
 	}
@@ -32,8 +33,9 @@ func (w *world) sumOfAppliedVersions() (sum uint64) {
 	return sum
 }
 
-// awaitQueues waits for the queued changes whose clients have left. It gives up on a queue that has
-// stopped advancing, which [world.settle] then reports.
+// awaitQueues waits until the nodes have processed their queued changes of the cluster state, whose
+// clients may have disconnected. It gives up if the queues stop advancing. [world.settle] then
+// reports them.
 func (w *world) awaitQueues() {
 	if !w.HasQueuedChanges() {
 		return

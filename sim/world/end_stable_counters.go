@@ -8,12 +8,14 @@ import (
 	"github.com/wlmsim/wlmsim/sim/history"
 )
 
-// A quietPeriod lasts from the last look at a settled cluster to the end of the history. If no node changes a counter
-// in that time, the counters that were read in it match the history. The recorder's mutex guards it.
+// A quietPeriod lets a run read the nodes' counters consistently with the recorded events. The period begins when
+// the run last finds the cluster settled, and lasts until recording ends. If no node changes a counter in that
+// time, the counters that were read in it match the history. The recorder's mutex guards the fields.
 type quietPeriod struct {
 	disturbed bool // In this period, a search or a shared permit has begun or ended, or a shard task has ended.
 
-	// These two cover the whole history. They show that a disturbance has yet to be reported.
+	// These two fields count over the whole history, not only over the period. They reveal that a node has acted,
+	// but has not reported the event yet; see [recorder.lacksEvents].
 	unanswered int                // searches that were sent and have no response
 	openGrants map[ownedGroup]int // shared permits that were granted and not freed; no entry is 0
 }
@@ -33,7 +35,8 @@ func (q *quietPeriod) observe(e *history.Event) {
 	case history.RequestSent:
 		q.unanswered++
 	case probe.CoordinatorRead:
-		// This changes no count, but disturbs the period: the search may have been sent before it.
+		// A node has begun a search. That changes neither count, but must disturb the period, because the search
+		// may have been sent before the period began.
 	case history.RequestAnswered:
 		q.unanswered--
 	case probe.SharedGrant:
@@ -54,7 +57,7 @@ func (q *quietPeriod) countGrant(e *history.Event, change int) {
 	}
 }
 
-// beginQuietPeriod forgets all earlier disturbances.
+// beginQuietPeriod starts a new [quietPeriod], and so forgets all earlier disturbances.
 func (r *recorder) beginQuietPeriod() {
 	if r.quiet == nil {
 		return
@@ -64,8 +67,9 @@ func (r *recorder) beginQuietPeriod() {
 	r.quiet.disturbed = false
 }
 
-// showCompletion tells a node's witness that a shard task has ended, which it can do long after its search. Like an
-// event, that is dropped after the end of the history, when the node's counters have been read.
+// showCompletion tells a node's [check.Witness] that a shard task has ended, which can happen long after its
+// search has. After the end of the history, the completion is dropped as an event would be, because the node's
+// counters have been read by then.
 func (r *recorder) showCompletion(witness *check.Witness, group string) {
 	if r.quiet == nil {
 		witness.ShardCompleted(group)
@@ -90,7 +94,8 @@ func (r *recorder) endIfQuiet() bool {
 	return r.ended
 }
 
-// lacksEvents reports whether a search has no response, or the history does not explain an owner's count of permits.
+// lacksEvents reports whether some events may still be on their way. That is so if a search has no response yet,
+// or if an owner counts other shared permits in facts than the recorded grants and releases add up to.
 func (r *recorder) lacksEvents(facts finalFacts) bool {
 	if r.quiet == nil {
 		return false

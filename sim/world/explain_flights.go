@@ -16,7 +16,8 @@ type flight struct {
 }
 
 // flights has the messages in flight. They are indexed by search, because thousands can wait for a paused
-// node, and explaining a 429 needs only those of one bucket's holders. It is safe for concurrent use.
+// node, and explaining a 429 needs only the messages of the searches that hold one bucket's permits. It
+// is safe for concurrent use.
 type flights struct {
 	mu       sync.Mutex
 	bySearch map[string][]flight // Nested and remote searches are listed under their outermost search.
@@ -63,7 +64,8 @@ func (f *flights) end(m node.Message) (sent time.Duration, ok bool) {
 	return sent, true
 }
 
-// of returns the messages of some searches, and of all that have the same outermost search.
+// of returns the messages in flight for the given searches. It includes those of related nested and
+// remote searches; see [searchname.Outermost].
 func (f *flights) of(searches []string) []flight {
 	found := make([]flight, 0, len(searches))
 	f.mu.Lock()

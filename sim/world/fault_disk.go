@@ -21,7 +21,7 @@ type diskFault struct {
 	slow   player.InForce[slowDisk] // If several of these faults are in force, the newest one applies.
 	writes atomic.Uint64            // writes counts the delayed writes. The count seeds each write's random delay.
 
-	freedAt atomic.Pointer[time.Time] // freedAt is when a fault in full last ended, or nil.
+	freedAt atomic.Pointer[time.Time] // freedAt is when a fault that made the disk full last ended, or nil.
 }
 
 // free ends one of the faults that make the disk full.

@@ -22,7 +22,7 @@ func (w *world) startLead(a *scenario.Action) {
 		})
 		return
 	}
-	w.player.Clients.Go(func() { _ = wait() }) // It records its error.
+	w.player.Clients.Go(func() { _ = wait() }) // wait records its own error.
 }
 
 // transferLeadership prepares to move the leadership to another manager. The returned function
@@ -55,7 +55,8 @@ func (w *world) transferLeadership(a *scenario.Action) (wait func() error, err e
 	}, nil
 }
 
-// recordLead records the outcome of a "lead" step for its row and its warning. failure is "" if it succeeded.
+// recordLead records the outcome of a "lead" step, for the report's table of steps and for the warning about a
+// step without effect. failure is "" if the transfer succeeded.
 func (w *world) recordLead(a *scenario.Action, began time.Duration, failure string, uncertain bool) {
 	w.player.StepLog.Transferred(a, began, failure)
 	switch effect := w.player.EffectOf(a); {
@@ -94,7 +95,7 @@ func (inc *incarnation) describeTransfer(to string, err error) (failure string, 
 		return "interrupted", true
 	case kind == cluster.IllegalState, kind == cluster.ClusterBlock:
 		return text, false
-	case leads: // A leader refuses like a follower while it hands over.
+	case leads: // During another transfer, a leader returns the same error as a follower would.
 		return "another transfer was under way", false
 	}
 	return inc.m.name + " was no longer the leader", false

@@ -12,18 +12,22 @@ import (
 )
 
 // A node is replaced if a second one joins under its name while it is silent or down. Nothing tells a replaced
-// process that it has lost the name, since only the leader could decide that, and the process no longer has one.
-// It runs on outside the cluster until an operator stops it. The end of a run plays that operator.
+// process that it has lost the name, since only the leader could decide that, and the process no longer has a
+// leader. It runs on outside the cluster until an operator stops it. The end of a run does what that operator
+// would do.
 
 // hasWithdrawn reports whether the node has left the cluster because it found its name taken. It may run on.
 func (inc *incarnation) hasWithdrawn() bool {
 	return errors.Is(context.Cause(inc.stalled), gossip.ErrNameTaken)
 }
 
-// recordIfNameIsShared is called when a joining node has become ready. If another running node has its name, the check
-// settles requires a fault that explains why this one did not withdraw, whatever happens to either of them afterwards.
+// recordIfNameIsShared is called when a joining node has become ready. If another running node has the same name,
+// it records [history.NamesakeReady]. The joining node should have withdrawn in that case. So the invariant
+// "settles" then fails, whatever happens to the two nodes afterwards, unless a fault explains why it did not
+// withdraw.
 //
-// withdrawn has the nodes that had withdrawn before the join. One that withdraws meanwhile should have kept its name.
+// withdrawn lists the nodes that had given up their names before the join began, which do not count. A node that
+// withdraws during the join still counts, because it should have kept its name.
 func (inc *incarnation) recordIfNameIsShared(withdrawn []*incarnation) {
 	hasName := func(other *incarnation) bool {
 		isMember := !other.joining.Load() && !other.isLeaving() && !slices.Contains(withdrawn, other)
@@ -34,8 +38,9 @@ func (inc *incarnation) recordIfNameIsShared(withdrawn []*incarnation) {
 	}
 }
 
-// retireReplaced stops each node whose name the leader's state gives to another one that is ready and has not withdrawn,
-// and no longer expects it in the cluster.
+// retireReplaced stops a node that has been replaced, and no longer expects it in the cluster. A node has been
+// replaced if the leader's cluster state gives its name to another node, which is ready and has not withdrawn. One
+// call stops at most one node.
 func (sc *scenarioCluster) retireReplaced() {
 	leader := sc.leader()
 	if leader == nil {
@@ -50,7 +55,7 @@ func (sc *scenarioCluster) retireReplaced() {
 		for _, m := range members {
 			if m.name == keeper.m.name && m != keeper.m {
 				m.retire(keeper.m)
-				return // Closing a node takes time, in which the name can pass on. The next call looks again.
+				return // Closing a node takes time, in which a name can change hands. The next call looks again.
 			}
 		}
 	}
@@ -76,8 +81,9 @@ func (m *member) retire(keeper *member) {
 	m.noteLostName(kept, lost, fate)
 }
 
-// noteLostName tells the user what became of this member, whose name another has. kept and lost are "earlier" and
-// "later", in either order.
+// noteLostName adds a note to the result about this member, which has lost its name to another node. kept and lost
+// say which of the two nodes kept the name and which lost it: one is "earlier", and the other "later". fate says
+// what became of this member, such as "withdrew".
 func (m *member) noteLostName(kept, lost, fate string) {
 	message := fmt.Sprintf("two nodes were named %s: the %s one kept the name; the %s one %s", m.name, kept, lost, fate)
 	m.w.lostNames.Add(&result.Warning{Message: message})

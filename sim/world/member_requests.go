@@ -27,9 +27,12 @@ func (w *world) Node(name string) (player.Node, error) {
 // Name returns the node's name. It implements [player.Node].
 func (m *member) Name() string { return m.name }
 
-// State returns the newest state that m's cluster has committed. The node's own state may lack even a write
-// that has returned, if the node lags for longer than the publish timeout. An exploration reads that one
-// nevertheless, because stored schedules count the read as a point of preemption. It implements [player.Node].
+// State returns the newest state that m's cluster has committed. It avoids the node's own state, which may
+// lack even a write that has returned, if the node lags for longer than the publish timeout. It implements
+// [player.Node].
+//
+// An exploration does not record commits, and gets the node's own state. Reading that state is a point of
+// preemption, which saved schedules count, so the read must stay.
 func (m *member) State() *cluster.State {
 	if newest := m.cluster.commits.latest(); newest != nil {
 		return newest.state

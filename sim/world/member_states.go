@@ -2,23 +2,26 @@ package world
 
 import "sync/atomic"
 
-// standing says whether the end of the run waits for a [member].
+// standing says whether a [member] should be in the cluster. The end of the run waits only for those that should.
 type standing int32
 
 const (
-	// expectedInCluster is the standing of a new member, and a crash does not take it away. A restart restores it. So
-	// does the end of a leave, or a crash during a leave that has an end.
+	// expectedInCluster is the standing of a new member, which keeps it when it crashes. An absent member returns
+	// to this standing when it restarts, when its "leave" step ends, or when it crashes during a leave from which
+	// it was to return.
 	expectedInCluster standing = iota
-	// absent begins with a leave, a failed join, or [member.retire]. The cluster state must not list the node.
+	// A member becomes absent when it begins to leave, when its join fails, or through [member.retire]. The final
+	// cluster state must not list the node.
 	absent
-	// absentWithEntry follows absent if the node stops without its removal: its join found the name taken, or a fault
-	// made its leave fail. The cluster state may list it.
+	// An absent member becomes absentWithEntry if it stops without having been removed from the cluster state: its
+	// join found the name taken, or a fault made its leave fail. The final cluster state may list the node.
 	absentWithEntry
 )
 
 func (m *member) isAbsent() bool { return m.standing.Load() != expectedInCluster }
 
-// allowEntry lets an absent node stay in the cluster state. One that has crashed meanwhile can be expected back instead.
+// allowEntry lets the cluster state keep listing an absent node. It does nothing if the node is no longer absent,
+// as when it has crashed during its leave and is expected back.
 func (m *member) allowEntry() { m.standing.CompareAndSwap(absent, absentWithEntry) }
 
 // leaveKind says whether an [incarnation] has begun to leave. It changes at most once.

@@ -102,7 +102,8 @@ func (simulatedNetwork) close(w *world) error {
 // ports shift each time that the node restarts at a new address.
 func (m *member) port(base int) int {
 	port := base + int(m.addressChanges.Load())*portStep
-	if port == remotePort && len(m.w.remotes) > 0 { // The listener for remote clusters never moves.
+	// Skip the port of the listener for remote clusters, which keeps its number at every restart.
+	if port == remotePort && len(m.w.remotes) > 0 {
 		return port + 1
 	}
 	return port

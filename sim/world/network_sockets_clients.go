@@ -36,10 +36,12 @@ const exchangeHeader = "X-Wlmsim-Exchange"
 type exchange struct {
 	id        string
 	transport *http.Transport
-	recorded  bool            // The sender records this search's events, so the node must not; see [player.Recorded].
-	receipt   *player.Receipt // nil unless the request is the write of a step
-	arrive    func()          // The handler calls this when the request has reached the node.
-	handled   chan struct{}   // handled is closed when the handler has returned.
+	recorded  bool // The sender records this search's events, so the node must not; see [player.Recorded].
+	// receipt is where the node's side notes which version a write has produced. It is nil unless
+	// the request is a write of a scenario step.
+	receipt *player.Receipt
+	arrive  func()        // The handler calls this when the request has reached the node.
+	handled chan struct{} // handled is closed when the handler has returned.
 }
 
 // RoundTrip sends a request with the exchange's ID. It implements [http.RoundTripper].
@@ -127,9 +129,11 @@ func (n socketNode) send(ctx context.Context, message load.Message) load.Reply {
 // The requests of a scenario's steps must reach a node in the order of the file, but each has its
 // own connection. So a request is not sent until the previous one has arrived.
 const (
-	stepSpacing = 2 * time.Millisecond // A request waits this much longer, to give the previous one a head start.
-	// A request waits at most this long, plus the latency, since the previous step may never send
-	// its own.
+	// After the previous request has arrived, the next one waits this much longer, to give it a
+	// head start.
+	stepSpacing = 2 * time.Millisecond
+	// A request waits for the previous one at most this long, plus the latency, since the previous
+	// step may never send a request.
 	maxWaitForPrevious = 250 * time.Millisecond
 )
 

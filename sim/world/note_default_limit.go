@@ -24,8 +24,9 @@ func (d groupDefinition) writesLimits() bool { return len(d.limits) > 0 }
 
 func (d groupDefinition) writesCPUAtStart() bool { return d.at == 0 && d.limits["cpu"] > 0 }
 
-// defaultLimitNotes returns a note for each group that exceeded a resource limit, and had one which the file
-// does not show.
+// defaultLimitNotes returns a note for each group that exceeded a resource limit while it had the default
+// limit, which the file does not show. The user would otherwise not know why searches were rejected or
+// cancelled.
 func (w *world) defaultLimitNotes(counters map[string]result.Counters) (notes []result.Warning) {
 	for _, name := range slices.Sorted(maps.Keys(counters)) {
 		if c := counters[name]; c.Rejections+c.Cancellations == 0 {
@@ -40,7 +41,9 @@ func (w *world) defaultLimitNotes(counters map[string]result.Counters) (notes []
 		}
 
 		format := "group %q exceeded %s, so searches were rejected or cancelled: set its resource_limits"
-		if slices.ContainsFunc(all, groupDefinition.writesLimits) { // The counters do not tell which limit it was.
+		// If a later step sets limits, the counters do not tell whether the default limit or a later one was
+		// exceeded.
+		if slices.ContainsFunc(all, groupDefinition.writesLimits) {
 			format = "group %q exceeded a resource limit; it has %s until a step sets its cpu limit"
 		}
 		message := fmt.Sprintf(format, name, resourcelimit.DefaultText)
@@ -49,7 +52,8 @@ func (w *world) defaultLimitNotes(counters map[string]result.Counters) (notes []
 	return notes
 }
 
-// initialDefinitions returns the initial groups of all clusters. The file's defaults must not be filled in.
+// initialDefinitions returns the initial groups of all clusters. f must be the file as it was written,
+// because filling in its defaults would hide which groups have no limits of their own.
 func initialDefinitions(f *scenario.File) (all []groupDefinition) {
 	for _, g := range f.Groups {
 		all = append(all, groupDefinition{group: g.Name, path: "groups." + g.Name, limits: g.ResourceLimits})
@@ -63,7 +67,8 @@ func initialDefinitions(f *scenario.File) (all []groupDefinition) {
 	return all
 }
 
-// stepDefinitions returns the put_group steps by time. Those that wait for another step come last.
+// stepDefinitions returns the file's put_group steps, sorted by time. Steps that wait for another step come
+// last.
 func stepDefinitions(f *scenario.File) (all []groupDefinition) {
 	for i, s := range f.Steps {
 		if s.PutGroup == nil {

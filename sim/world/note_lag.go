@@ -13,17 +13,19 @@ const lagRemoval = 120 * time.Second
 
 const lagNote = "a node took over 120 s to apply a cluster state and stayed a member; OpenSearch would remove it, and it would rejoin"
 
-// lagWatch has the cluster state update that a node is applying, or nil.
+// lagWatch detects a node that takes so long to apply a cluster state that OpenSearch would remove it.
+// applying is the update that the node is applying, or nil.
 type lagWatch struct {
 	applying atomic.Pointer[applyingUpdate]
 }
 
 type applyingUpdate struct {
 	began  time.Time
-	pauses int // This many pauses of the node had begun by then.
+	pauses int // This many "pause" steps had affected the node when the update began.
 }
 
-// watchLag is called at each named step of a running node.
+// watchLag tracks when this node begins and finishes applying a cluster state. It is called at each
+// named step that the node reaches.
 func (inc *incarnation) watchLag(step probe.Step) {
 	switch {
 	case step == probe.ApplierReceived && !inc.paused.IsClosed():
@@ -34,9 +36,9 @@ func (inc *incarnation) watchLag(step probe.Step) {
 	}
 }
 
-// noteLongLag adds a note if OpenSearch would have removed the node for the update that it is applying.
-// That is not so for the leader, which never removes itself. A paused node is silent, and so
-// is removed here too.
+// noteLongLag adds a note if this node has been applying its current update for so long that OpenSearch
+// would have removed it. The leader gets no note, because it never removes itself. Neither does a node
+// that was paused meanwhile: it stops responding, so wlmsim removes it too.
 func (inc *incarnation) noteLongLag() {
 	update := inc.lag.applying.Load()
 	if update == nil || time.Since(update.began) <= lagRemoval || len(inc.pauses.List()) > update.pauses {

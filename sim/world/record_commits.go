@@ -12,19 +12,20 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/statedigest"
 )
 
-// commitLog follows the states that a cluster commits, whichever node learns of each first, and however far
-// the appliers lag behind. It is safe for concurrent use.
+// commitLog records each cluster state that a cluster commits, as soon as any node learns of it, even if no
+// node has applied it yet. It is safe for concurrent use.
 type commitLog struct {
 	mu     sync.Mutex
 	newest *commit // nil until the first commit
 }
 
-// A commit is one version of the cluster state. It links only forward, so the log keeps no more than the
-// commits since the oldest write whose outcome is still open.
+// A commit is one version of the cluster state. Commits link only to their successors, so old ones are
+// garbage collected. A write whose outcome is still open keeps the commits since its start alive; see
+// [commitLog.watch].
 type commit struct {
 	state   *cluster.State
-	next    *commit     // readable without the lock once a later commit is the newest
-	claimed atomic.Bool // It is known which step's write has produced it.
+	next    *commit     // may be read without the lock once a later commit is the newest
+	claimed atomic.Bool // true once the commit has been attributed to the write of a scenario step
 	// membersVersion is the latest version so far that has changed the entry of a node.
 	membersVersion uint64
 }
@@ -56,8 +57,9 @@ func (l *commitLog) latest() *commit {
 	return l.newest
 }
 
-// watch fills in the [player.Receipt] of a command that is about to be proposed, if it has one. The caller
-// passes the outcome to done.
+// watch finds out where in the sequence of commits a command takes effect. It is called just before the
+// command is proposed, and the caller passes the outcome to done. If ctx has a [player.Receipt], done fills
+// it in.
 func (l *commitLog) watch(ctx context.Context, c cluster.Command) (done func(*rest.Result, error)) {
 	receipt, start := player.ReceiptOf(ctx), l.latest()
 	return func(result *rest.Result, err error) {
@@ -78,7 +80,8 @@ func (l *commitLog) watch(ctx context.Context, c cluster.Command) (done func(*re
 	}
 }
 
-// claim claims the first unclaimed commit after start that matches, and returns its version, or 0.
+// claim attributes a commit to a write, and returns the commit's version. It chooses the first commit after
+// start that matches and is not attributed to another write. It returns 0 if there is none.
 func (l *commitLog) claim(start *commit, matches func(before, after *cluster.State) bool) uint64 {
 	for before, end := start, l.latest(); before != end; before = before.next {
 		after := before.next
@@ -90,7 +93,8 @@ func (l *commitLog) claim(start *commit, matches func(before, after *cluster.Sta
 	return 0
 }
 
-// rejecting returns the versions since start in which a command gets an error of a kind.
+// rejecting returns the versions of the cluster state, from start on, in which applying c fails with an
+// error of the given kind.
 func (l *commitLog) rejecting(start *commit, c cluster.Command, kind cluster.Kind) (versions []uint64) {
 	for one, end := start, l.latest(); ; one = one.next {
 		if _, err := cluster.Apply(one.state, c); err != nil && cluster.KindOf(err) == kind {

@@ -7,8 +7,9 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/gossip"
 )
 
-// reportDeliveries wraps a node's gossip network, so that report gets each incoming stream and each packet of a
-// persistent connection. The checks can then tell a message that was lost from one that the node has ignored.
+// reportDeliveries wraps a node's gossip network, so that report is called with the bytes of each incoming
+// stream, and of each packet on a persistent connection. The checks can then tell a message that was lost from
+// one that the node has ignored.
 func reportDeliveries(n gossip.Network, report func([]byte)) gossip.Network {
 	if n.Listener != nil {
 		n.Listener = reportingListener{n.Listener, report}

@@ -6,19 +6,23 @@ import (
 	"github.com/wlmsim/wlmsim/sim/history"
 )
 
-// The checks excuse some violations while their cause lasts. The history shows most causes, but not all of them, nor
-// always their end. This file tells the checks the rest, always through [scenarioCluster.tellChecks].
+// The invariant checks tolerate some violations while a known cause lasts, such as a node's join. Such a period is
+// called an excuse. The history's events show most causes, but not all of them, and not always their end. This
+// file tells the checks the rest, always through [scenarioCluster.tellChecks].
 
-// tellChecks shows an event to this cluster's checks, and leaves the history as it is. It does nothing in an
-// exploration, whose events reach the checks later, and whose excuses never run out.
+// tellChecks shows an event to this cluster's invariant checks, without adding it to the history. Most such events
+// begin or end a period in which the checks tolerate a violation. It does nothing in an exploration, whose other
+// events reach the checks only later, and in which such periods never expire.
 func (sc *scenarioCluster) tellChecks(e history.Event) {
 	if !sc.w.mode.scheduled {
 		sc.w.record.showChecks(sc.checks, e)
 	}
 }
 
-// tellIfJoined ends the excuses of a join, a lost disk or a namesake, if they are over for this name; see
-// [history.NodeJoined]. It must be called whenever that may have changed.
+// tellIfJoined tells the invariant checks if the node with this name is now a full member: it is ready, the
+// committed state lists it, and no other running node claims its name. The checks then stop tolerating the effects
+// of its join, of its lost disk or of a second node with its name; see [history.NodeJoined]. It must be called
+// whenever one of these conditions may have changed.
 func (sc *scenarioCluster) tellIfJoined(name string) {
 	inc, latest := sc.w.member(name).current.Load(), sc.commits.latest()
 	if inc == nil || latest == nil || !inc.node.CaughtUp() || inc.isLeaving() || inc.stalled.Err() != nil {
@@ -37,8 +41,9 @@ func (m *member) hasActiveNamesake() bool {
 	})
 }
 
-// tellFailedJoin ends the excuse of a node that was stopped because its join has failed. The history has no event for
-// that stop, since it would count against the member whose name the node has claimed.
+// tellFailedJoin tells the invariant checks that a node was stopped because its join failed, so that they stop
+// tolerating the effects of that join. The history gets no event for this stop. Events identify nodes by name, so
+// the event would seem to be about the existing member whose name the node has claimed.
 func (inc *incarnation) tellFailedJoin() {
 	m := inc.m
 	nameIsUnused := m.w.member(m.name).current.Load() == nil
@@ -48,7 +53,9 @@ func (inc *incarnation) tellFailedJoin() {
 	m.cluster.tellIfJoined(m.name)
 }
 
-// tellIfUnconnected is called before a search of this node requests a shared permit; see [history.OwnerUnconnected].
+// tellIfUnconnected is called before a search on this node requests a shared permit. It tells the invariant checks
+// if both the request and its response must first open a connection, which makes the response late; see
+// [history.OwnerUnconnected].
 func (m *member) tellIfUnconnected(search, ownerName string) {
 	if m.host == nil || m.w.mode.scheduled {
 		return
@@ -62,17 +69,19 @@ func (m *member) tellIfUnconnected(search, ownerName string) {
 	}
 }
 
-// addHold registers a hold, and opens its excuse. The checks do not get a hold's events from the history, which has the
-// steps and calls that name it: one call can release several holds, and none is needed if the node's process ends.
+// addHold registers a hold, and tells the invariant checks to tolerate its effects from now on. The checks cannot
+// use the history's events for this, because those record the steps and calls, and not the holds themselves. One
+// call can release several holds, and a hold ends without any call if its node stops.
 func (sc *scenarioCluster) addHold(d *delay) {
 	d.tellHold(history.FaultBegin)
 	sc.delays.Add(d)
-	if d.heldOn.hasEnded() { // A leave stops its node on another goroutine.
+	if d.heldOn.hasEnded() { // A "leave" step may have stopped the node meanwhile, on another goroutine.
 		d.tellHoldEnds()
 	}
 }
 
-// tellHoldEnds closes the excuse of a hold, and its entry in the timeline. Only the first call counts.
+// tellHoldEnds tells the invariant checks and the report's timeline that a hold has ended. Only the first call has
+// an effect.
 func (d *delay) tellHoldEnds() {
 	if d.endWasTold.Swap(true) {
 		return
@@ -87,7 +96,8 @@ func (d *delay) tellHold(kind string) {
 	d.heldOn.m.cluster.tellChecks(history.Event{Kind: kind, Node: d.node, Fault: history.FaultKind(d.step).On(d.node)})
 }
 
-// noteEnd is called when this process has ended. Its holds end with it, and its removal is due.
+// noteEnd is called when this instance has crashed or stopped. It ends the instance's holds, and records the
+// current version of the cluster state, from which [member.awaitsChange] tells when the node's removal is overdue.
 func (inc *incarnation) noteEnd() {
 	sc := inc.m.cluster
 	for _, d := range sc.delays.List() {

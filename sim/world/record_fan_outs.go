@@ -11,13 +11,15 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// fanOuts records which searches have started their shard requests. The recorder's mutex guards it.
-// A lock of its own would multiply the schedules of every test of package interleave.
+// fanOuts records which searches have started their shard requests, for [Cluster.AwaitFanOut]. The
+// recorder's mutex guards it. It has no lock of its own, because package interleave could preempt at that
+// lock, which would multiply the schedules of every test.
 type fanOuts struct {
-	started map[string]bool          // by search; false if it got its response first
-	awaited map[string]chan struct{} // by search; closed when it enters started
-	// onlyAwaited ignores the searches that are not in awaited, since loads can send millions. A single
-	// explored node has no loads, and announcing its searches would take the mutex in every schedule.
+	started map[string]bool          // by search; false if the search ended without any shard request
+	awaited map[string]chan struct{} // by search; closed when the search is added to started
+	// If onlyAwaited is true, searches that are not in awaited are ignored, since loads can send millions.
+	// It is false for a single explored node. That node has no loads, and adding each search to awaited
+	// beforehand would take the mutex in every schedule.
 	onlyAwaited bool
 }
 
@@ -25,7 +27,8 @@ func newFanOuts(onlyAwaited bool) *fanOuts {
 	return &fanOuts{started: map[string]bool{}, awaited: map[string]chan struct{}{}, onlyAwaited: onlyAwaited}
 }
 
-// observe does nothing if f is nil.
+// observe records an event that shows whether a search has started its shard requests. It does nothing if f
+// is nil.
 func (f *fanOuts) observe(e *history.Event) {
 	fannedOut := e.Kind == string(probe.FannedOut)
 	if f == nil || !fannedOut && e.Kind != history.RequestAnswered {
@@ -42,15 +45,16 @@ func (f *fanOuts) observe(e *history.Event) {
 	}
 }
 
-// expectFanOut announces a search for which a test may wait. It must be called before the search is sent.
+// expectFanOut makes the recorder track a search, so that a test can call [Cluster.AwaitFanOut] for it. It
+// must be called before the search is sent.
 func (r *recorder) expectFanOut(search string) {
 	if r.fanOuts != nil && r.fanOuts.onlyAwaited {
 		r.fanOutOf(search)
 	}
 }
 
-// fanOutOf reports whether a search has started its shard requests. If that is still open, it returns a
-// channel that is closed once it is known.
+// fanOutOf reports whether a search has started its shard requests. If the search has neither done so nor
+// ended, fanOutOf returns a channel that is closed when it does either.
 func (r *recorder) fanOutOf(search string) (started bool, open <-chan struct{}) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

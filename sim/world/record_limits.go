@@ -10,17 +10,18 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// limitLog records how the limits of a cluster's groups change, for the charts of a report. The steps
-// of searches cannot tell that: a search to which no limit applies requests no permit. It is safe for
-// concurrent use.
+// limitLog records how the limits of a cluster's groups change, for the charts of a report. The
+// events of searches cannot show that: a search to which no limit applies requests no permit. It is
+// safe for concurrent use.
 type limitLog struct {
 	mu      sync.Mutex
-	version uint64                       // of the newest state that it has seen
+	version uint64                       // version of the newest cluster state that see has recorded
 	current map[string]result.GroupLimit // by the ID of the group
-	changes []result.LimitChange         // These have IDs in place of names.
+	changes []result.LimitChange         // These name their groups by ID; see [limitLog.named].
 }
 
-// see records the limits of a state that a node is about to publish, unless another node was first.
+// see records the limits of a state that a node is about to publish, unless it has already recorded
+// that state or a later one.
 func (l *limitLog) see(s *cluster.State) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -11,13 +11,14 @@ import (
 )
 
 // searchNames tells apart the searches that have the same X-Opaque-Id, [player.CommonOpaqueID]. A node
-// names a search after that header, but the checks need unique names. To give the node unique ones
-// would hide every bug in which it takes the name for an identity. So the node gets the common name,
-// and searchNames restores the unique one in whatever the node reports.
+// names a search after that header, but the invariant checks need unique names. Giving the node unique
+// names would hide every bug in which it assumes that a name identifies one search. So the node gets
+// the common name, and searchNames restores the unique name in whatever the node reports.
 //
 // A coordinator reports the steps of a search on the goroutine that called it, which identifies the
-// search. The owner of a shared bucket reports on another, so its grant or release is identified by
-// the permit's ID. Such a search must have no nested or cross-cluster search.
+// search. The owner of a shared bucket reports on another goroutine, so its grant or release is
+// identified by the permit's ID. A search with the common ID must have no nested or cross-cluster
+// search.
 //
 // The zero value is ready to use, and is safe for concurrent use.
 type searchNames struct {
@@ -76,7 +77,9 @@ func (n *searchNames) uniqueNameAt(e *probe.Event) string {
 	return name
 }
 
-// candidates returns the unique names of the searches for which the calling goroutine may work.
+// candidates returns the unique names of the searches for which the calling goroutine may be working.
+// If the goroutine cannot be attributed to one search, those are all searches with the common ID on
+// the node.
 func (n *searchNames) candidates(node, name string) (names []string) {
 	name, _ = n.uniqueName(name)
 	if name != player.CommonOpaqueID {

@@ -11,9 +11,9 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// nodeWitness is the witness of one incarnation. It shows the node's requests to the checks, under the
-// unique names of their searches. It also tells the tracker of permit holders about owners, and the player
-// about lost requests.
+// nodeWitness observes the requests and cluster states of one running node; see [check.Witness]. It shows the
+// requests to the invariant checks, under the unique names of their searches. It also tells the [holders.Tracker]
+// which node owns a shared bucket, and the player which requests were lost.
 type nodeWitness struct {
 	*check.Witness
 	inc         *incarnation
@@ -21,7 +21,8 @@ type nodeWitness struct {
 	searchNames *searchNames // nil if no searches share a name
 }
 
-// A node would silently skip an optional method that is missing or has another signature.
+// This fails to compile if a method is missing or has the wrong signature. The methods are optional, so a node
+// would silently skip such a method.
 var _ witness.Complete = (*nodeWitness)(nil)
 
 // newWitness returns the witness of a node that is about to start; see [check.Set.Witness].
@@ -54,9 +55,9 @@ func (w *nodeWitness) Searching(ctx context.Context, r coordinator.Request) func
 	return w.Witness.Searching(ctx, r)
 }
 
-// Sending is [check.Witness.Sending] with the search's unique name. A shard request with a timeout has a
-// goroutine of its own. It counts for every search of that name on the node, so that none is blamed for a request that
-// it did not send.
+// Sending is [check.Witness.Sending] with the search's unique name. A shard request with a timeout runs on its own
+// goroutine, so it cannot be attributed to one of the searches that share a name. It is then reported for all of
+// them on this node. Otherwise the checks could blame a search for omitting a request that it did send.
 func (w *nodeWitness) Sending(search, to string, message any) {
 	if w.searchNames == nil {
 		w.Witness.Sending(search, to, message)
@@ -89,7 +90,7 @@ func (w *nodeWitness) TransportingPermitMessage(owner string, r wlm.SharedReques
 	return w.Witness.TransportingPermitMessage(owner, r, release)
 }
 
-// ShardCompleted is [check.Witness.ShardCompleted] until the history ends.
+// ShardCompleted calls [check.Witness.ShardCompleted], unless the run has stopped recording events.
 func (w *nodeWitness) ShardCompleted(group string) { w.inc.m.w.record.showCompletion(w.Witness, group) }
 
 // RequestLost implements [witness.Losses].

@@ -37,7 +37,9 @@ const (
 // that was throttled, and whether its results were partial.
 func OutcomeOf(status int, refused, partial bool) Outcome {
 	o := load.Response{Status: status, Throttled: refused, Partial: partial}.Outcome()
-	if o == outcome.Rejected || outcome.IsError(o) { // This package has one outcome for a full pool and all errors.
+	// This package's outcome Failed also covers a rejection by a full pool, and every kind of
+	// error.
+	if o == outcome.Rejected || outcome.IsError(o) {
 		return Failed
 	}
 	return o

@@ -38,7 +38,9 @@ type Explorer interface {
 // execution has new nodes, and interleaves their goroutines differently.
 type Exploration struct {
 	setup
-	ledgerRef // Package explore reads the notes, and what each search has met, through it.
+	// ledgerRef lets package explore read the notes and what each search has encountered, without an
+	// exported method; see [player.LedgerRef].
+	ledgerRef
 
 	// When a single node is explored, every execution begins with the same setup writes. They
 	// create the file's groups, rules and indices, and perform the writes at the start of the

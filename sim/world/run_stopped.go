@@ -11,18 +11,20 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// earlyEnd lets [Options.Context] stop a run.
+// earlyEnd has the state with which [Options.Context] stops a run before its end.
 //
-// A stopped run does not wind down first, because that takes as long as its slowest search, and never
-// ends if it hangs. A goroutine outside the simulation reads the findings instead. It halts the simulated
-// clock if it can, so that they all describe one instant.
+// A stopped run does not wait for its requests and for the cluster to settle. That would take as long as
+// its slowest search, and forever if a search hangs. Instead, a goroutine outside the simulation reads what
+// the checks have found so far. That goroutine first halts the simulated clock if it can, so that all
+// findings describe one instant.
 type earlyEnd struct {
-	author   atomic.Int32 // who writes the result; 0 until one has claimed it
-	started  atomic.Bool  // whether the clusters and the player are complete, and can be read
+	author   atomic.Int32 // byRun or byStop, whichever writes the result; 0 until one has claimed it
+	started  atomic.Bool  // true once the clusters and the player are set up, so that they can be read
 	lastTick atomic.Int64 // scenario time of the latest progress report
 
-	// These channels are made outside the simulation. A simulated goroutine that waits for one
-	// keeps the clock from moving.
+	// The simulation sends on halted when it has noticed the stop, and then blocks on never. Both channels
+	// are made outside the simulation, because a simulated goroutine that waits for such a channel keeps
+	// the clock from advancing.
 	halted, never chan struct{}
 }
 
@@ -32,7 +34,8 @@ const (
 	byStop
 )
 
-// claim reports whether author is the one to write the result.
+// claim makes author the writer of the result, unless the other one has claimed it first. It reports
+// whether author is the writer.
 func (e *earlyEnd) claim(author int32) bool {
 	e.author.CompareAndSwap(0, author)
 	return e.author.Load() == author
@@ -44,7 +47,8 @@ func (e *earlyEnd) requested() bool { return e.author.Load() == byStop }
 // errStopped ends a run whose result is written by [world.stopWith].
 var errStopped = errors.New("the run was stopped")
 
-// haltWait is the real time that a simulation gets to reach its next progress report.
+// haltWait is how long, in real time, a stop waits for the simulation to halt. A simulation only notices
+// the stop at its next progress report.
 const haltWait = 500 * time.Millisecond
 
 // notReached is the message of a check that a stopped run has not decided.
@@ -90,7 +94,7 @@ func (w *world) executeUntilStopped(r *result.Result) (*result.Result, error) {
 	return r, err
 }
 
-// haltIfStopped blocks forever in a simulation that is being stopped.
+// haltIfStopped blocks forever if the simulation is being stopped, which halts its clock; see [earlyEnd].
 func (w *world) haltIfStopped() {
 	if w.mode.realTime || !w.early.requested() {
 		return

@@ -8,7 +8,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// createAttempts bounds the leader changes that the creation of one index, group or rule outlasts.
+// createAttempts is how often the creation of one index, group or rule is tried, if each attempt loses its leader.
 const createAttempts = 5
 
 func (sc *scenarioCluster) populateWhenReady() error {
@@ -59,15 +59,16 @@ func (sc *scenarioCluster) populate() error {
 	return nil
 }
 
-// awaitApplied waits until every node has applied what is committed now. A write waits for that too, but only for the
-// publish timeout, which the file may have made shorter than its own delays or latency.
+// awaitApplied waits until every node has applied what is committed now. A write waits for that too, but only
+// until the publish timeout. The file may have set that timeout shorter than its delays or its latency.
 func (sc *scenarioCluster) awaitApplied() {
 	latest := sc.commits.latest()
 	if latest == nil || sc.stateDelays.hangs {
 		return
 	}
 	isBehind := func(inc *incarnation) bool { return inc.node.Applied() < latest.state.Version() }
-	_ = sc.w.pollUntilSettled(func() error { // The check settles reports a node that never catches up.
+	// Ignore the error. If a node never catches up, the invariant "settles" reports it at the end of the run.
+	_ = sc.w.pollUntilSettled(func() error {
 		if slices.ContainsFunc(running(sc.members.List()), isBehind) {
 			return errors.New("a node lacks the initial state")
 		}
@@ -83,8 +84,8 @@ func (inc *incarnation) create(c cluster.Command, exists func(*cluster.State) bo
 	if cluster.KindOf(err) != cluster.OutcomeUnknown {
 		return err
 	}
-	// The state is read after any error of a retry too. A request that the network has delayed can still
-	// commit an earlier attempt, and the retry is then refused as a duplicate.
+	// Look for the object after every failed retry, whatever its error. A request that the network has delayed can
+	// still commit an earlier attempt, and the retry then fails as a duplicate.
 	for attempt := 1; err != nil; attempt++ {
 		if unsettled := w.pollUntilSettled(inc.unsettledWrites); unsettled != nil {
 			return cluster.Errorf(cluster.OutcomeUnknown, "outcome unknown: the leader was lost, and no other has lasted")
@@ -103,8 +104,9 @@ func (inc *incarnation) create(c cluster.Command, exists func(*cluster.State) bo
 	return nil
 }
 
-// correctGroupID tells the player whether a group exists after an attempt to create it has failed. All
-// attempts thus have the same ID, and do not count as several groups of one name.
+// correctGroupID is called after a failed attempt to create a group. It makes the player forget the attempt's ID,
+// and register the group again if it exists after all. So every attempt gets the same ID, and the attempts do not
+// count as several groups of one name.
 func (inc *incarnation) correctGroupID(proposed *cluster.Group) {
 	p := inc.m.w.player
 	p.IDs.ForgetGroup(proposed.Name, proposed.ID)

@@ -5,7 +5,8 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// miscount has the 429s of a group that one registration lag kept from the group's total_throttled.
+// miscount counts the 429s of one group that are missing from its total_throttled because of one
+// registration lag of one node. lost counts those that the node did not count at all.
 type miscount struct {
 	lag         *span
 	node, group string
@@ -13,8 +14,8 @@ type miscount struct {
 	onDefault   int // These were counted on the default group.
 }
 
-// countLocked handles a node's attempt to count a 429 of a group. countedOn is the group whose counter has
-// risen, or "".
+// countLocked handles a node's attempt to count a 429 of a group. countedOn is the group whose counter the
+// node has incremented, or "" if the count was lost.
 func (t *Tracker) countLocked(n *progress, group, countedOn string) {
 	if countedOn == "" && (n.lag == nil || !t.lagLosesCount(n, group)) {
 		t.countFailureLocked(n, group)
@@ -42,8 +43,9 @@ type failedCounts struct {
 	nodes, groups map[string]bool
 }
 
-// countFailureLocked handles a lost count that no lag explains. Nothing is missing if the group has been
-// deleted, or if the known bug admits the search.
+// countFailureLocked handles a lost count that no lag explains. It records nothing if the group has been
+// deleted. It also records nothing under the known bug [wlm.FailureSwallowsRejection], which admits the
+// search, so that there is no 429 to count.
 func (t *Tracker) countFailureLocked(n *progress, group string) {
 	if n.enforced.Group(group) == nil || t.switches.CountFailure == wlm.FailureSwallowsRejection {
 		return
@@ -54,7 +56,8 @@ func (t *Tracker) countFailureLocked(n *progress, group string) {
 }
 
 // lagLosesCount reports whether a node's lag explains a 429 that was counted nowhere. It does not if an
-// injected failure is the cause, or if the known bug admits the search, which then gets no 429 at all.
+// injected failure is the cause, or if the known bug [wlm.FailureSwallowsRejection] admits the search,
+// which then gets no 429 at all.
 func (t *Tracker) lagLosesCount(n *progress, group string) bool {
 	changingMap := n.step == probe.MapWriteBegin || n.step == probe.MapWriteEnd
 	if changingMap && t.switches.Counters == wlm.CountersPlain {

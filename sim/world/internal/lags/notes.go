@@ -21,9 +21,10 @@ const (
 	maxNames = 4
 )
 
-// Notes returns the notes about outdated limits, and then those about miscounted 429s. zero is time 0 of
-// the scenario file, and groupNames translates the IDs of groups. inRows means that every search has a step row,
-// which says where its 429 was counted.
+// Notes returns the notes about outdated limits, and then those about miscounted 429s. zero is time 0 of the
+// scenario file, and groupNames translates the IDs of groups. inRows means that the report's table of steps has
+// a row for every search. Each row says where its 429 was counted, so a report with that table can omit the
+// notes about miscounts.
 func (t *Tracker) Notes(zero time.Time, groupNames map[string]string, inRows bool) (notes []result.Warning) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -102,7 +103,8 @@ func (w wording) failures(f failedCounts) []result.Warning {
 	note := result.Warning{
 		Message: fmt.Sprintf("%s did not count %s of %s, because counting failed", nodes, count429s(f.lost), listNames(groups)),
 	}
-	// A note about several nodes or groups has no subject, and so stands for the whole table.
+	// The subject links the note to the rows about one node and one group in the table of steps. A note about
+	// several nodes or groups gets no subject, and so refers to the whole table.
 	if len(f.nodes) == 1 && len(names) == 1 {
 		note.Subject = steplog.MiscountSubject(nodes, names[0])
 	}
@@ -121,7 +123,7 @@ func (m *miscount) describe(groups string) string {
 	return text
 }
 
-// count429s keeps a count apart from the status, since "3 429s" reads as one number.
+// count429s returns a text such as "3 of the 429s". The shorter "3 429s" would read as one number.
 func count429s(n int) string {
 	if n == 1 {
 		return "one 429"

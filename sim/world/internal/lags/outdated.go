@@ -67,9 +67,11 @@ type outdatedLimit struct {
 	span
 	node, group string
 	old         limit
-	// newer has the cluster's limits at the first and the last search in the span. It is nil without searches.
+	// newer has the cluster's limit at the time of the first search in the span. If the limit differed at the
+	// last search, that is a second element. newer is nil if there was no search.
 	newer []limit
-	// reason says why the node lags, or is "". It is looked up once, when the span has become notable.
+	// reason says why the node lags, or is "". It is looked up once, at the first search after the span has
+	// lasted for [notableAfter].
 	reason   string
 	lookedUp bool
 }
@@ -89,7 +91,7 @@ func (t *Tracker) publishLocked(s *cluster.State) {
 	}
 }
 
-// enforceLocked records that a node's searches meet the limits of a state from now on.
+// enforceLocked records that a node applies the limits of the state s to its searches from now on.
 func (t *Tracker) enforceLocked(n *progress, s *cluster.State) {
 	changed := t.changedLimits(n.enforced, s)
 	n.enforced = s
@@ -98,7 +100,8 @@ func (t *Tracker) enforceLocked(n *progress, s *cluster.State) {
 	}
 }
 
-// compareLocked begins or ends a span, after a group's limit has changed on a node or in the cluster.
+// compareLocked is called after a group's limit has changed on a node or in the cluster. It compares the two
+// limits, and begins or ends the node's [outdatedLimit] accordingly.
 func (t *Tracker) compareLocked(n *progress, group string) {
 	own, newest := t.limitIn(n.enforced, group), t.limitIn(t.newest, group)
 	if o := n.outdated[group]; o != nil && (own == newest || own != o.old) {
@@ -127,8 +130,9 @@ func (t *Tracker) useLocked(n *progress, group string) {
 	}
 }
 
-// reasonLocked returns why a node's limit is outdated, where the timeline's faults would not tell a reader:
-// the node is a healthy leader, or it has published the limit already. Otherwise it returns "".
+// reasonLocked explains why a node's limit is outdated, in two cases that the faults in the report's timeline
+// would not explain. Either the node has published the limit but does not enforce it yet, or it is the leader
+// and waits for other nodes. In all other cases it returns "".
 func (t *Tracker) reasonLocked(n *progress) string {
 	if n.lag != nil && n.enforced == n.notified {
 		return "a cluster's first limit applies only once a listener has seen it"
@@ -148,12 +152,14 @@ func (t *Tracker) reasonLocked(n *progress) string {
 	return "the leader applies an update last, and was waiting for " + listNames(awaited)
 }
 
-// Outdated returns nil unless a node's limit of a group is outdated now, or an update of it is pending.
-// Whether that lasts long enough to matter is only known later. So the result is a function, which then
-// returns a clause for the explanation of a 429, or "".
+// Outdated helps to explain a 429 on a node. It returns nil unless the node's limit of the group is outdated
+// now, or an update of that limit is pending. Whether that lasts long enough to matter is only known later. So
+// the result is a function to call after the run. It returns a clause for the explanation, or "" if the time
+// was too short.
 //
 // holders has the coordinators whose searches hold the bucket's shared permits. Their limits matter too: the
-// owner applies the limit in each request, so a node with a higher one can keep the bucket full for all others.
+// owner applies the limit in each request, so a coordinator that still has a higher limit can keep the bucket
+// full for all other nodes.
 func (t *Tracker) Outdated(node, group string, holders []string) (describe func() string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -20,11 +20,11 @@ type Tracker struct {
 	switches wlm.Switches
 
 	mu        sync.Mutex
-	newest    *cluster.State       // No node has published a later state.
-	leader    string               // This node has proposed the latest change.
+	newest    *cluster.State       // the newest state that any node has published
+	leader    string               // the node that has proposed the latest change
 	nodes     map[string]*progress // The key is the name of a running node.
-	pending   map[string][]*update // The key is the ID of a group.
-	used      []*outdatedLimit     // Searches have met these limits.
+	pending   map[string][]*update // the updates that no node has published yet, by the ID of their group
+	used      []*outdatedLimit     // the outdated limits under which searches have run
 	miscounts []*miscount
 	failed    failedCounts
 }
@@ -33,14 +33,14 @@ type Tracker struct {
 type progress struct {
 	name string
 	step probe.Step // The applier has reached this step last.
-	// The node's searches meet the limits of the state enforced, and its listeners have all seen the state
-	// notified. The first is normally the one that the node has published.
+	// enforced is the state whose limits the node applies to searches. That is normally the state that it
+	// has published. notified is the latest state that all its listeners have seen.
 	enforced, notified *cluster.State
 	lag                *span // This is the current registration lag, or nil.
 
 	// The keys are the IDs of groups.
 	outdated  map[string]*outdatedLimit
-	miscounts map[string]*miscount // These are of the current lag.
+	miscounts map[string]*miscount // only those of the current registration lag
 }
 
 // span is a period of time. Its end is zero while it lasts.
@@ -86,8 +86,8 @@ func (t *Tracker) SawStep(e *probe.Event, node Node) {
 	}
 }
 
-// SawHeader must be called when a node gets a search whose header names a group. The search's steps do not
-// name a group that the node has not heard of yet.
+// SawHeader must be called when a node gets a search whose header names a group. [Tracker.SawStep] is not
+// enough, because a search's events omit its group if the node has not heard of that group yet.
 func (t *Tracker) SawHeader(node, group string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -111,7 +111,8 @@ func (t *Tracker) NodeEnded(node string) {
 	delete(t.nodes, node)
 }
 
-// progressLocked returns the progress of a node. One that has just started begins at its published state.
+// progressLocked returns the progress of a node. For a node that has just started, it creates the entry
+// from the node's published state.
 func (t *Tracker) progressLocked(name string, published *cluster.State) *progress {
 	n := t.nodes[name]
 	if n == nil {
@@ -132,7 +133,8 @@ func (t *Tracker) advanceLocked(n *progress, step probe.Step, published *cluster
 	case step == probe.ApplierPublished:
 		n.lag = &span{from: time.Now()}
 		t.publishLocked(published)
-		// With this switch, the cluster's first limit only applies once the throttle's listener starts.
+		// With [wlm.GateListener], the cluster's first limit does not apply when it is published, but only
+		// once the throttle's listener runs.
 		if t.switches.Gate != wlm.GateListener || n.notified.Limited() {
 			t.enforceLocked(n, published)
 		}

@@ -41,7 +41,7 @@ func (t *Tracker) limitChangedByLocked(c cluster.Command) (group string, wanted 
 		return "", limit{}, false
 	}
 	next, err := cluster.Apply(t.newest, command)
-	if err != nil { // The leader reports that to the client.
+	if err != nil { // The leader reports this error to the client.
 		return "", limit{}, false
 	}
 	group = next.GroupNamed(command.Name).ID
@@ -49,7 +49,7 @@ func (t *Tracker) limitChangedByLocked(c cluster.Command) (group string, wanted 
 	return group, wanted, wanted != t.limitIn(t.newest, group)
 }
 
-// endUpdatesLocked ends the pending updates of a group that the newest state fulfils.
+// endUpdatesLocked ends those pending updates of a group whose limit the newest state now has.
 func (t *Tracker) endUpdatesLocked(group string) {
 	newest := t.limitIn(t.newest, group)
 	for _, u := range t.pending[group] {
