@@ -13,7 +13,8 @@ import (
 // anyLoopbackPort is the default address to listen on.
 const anyLoopbackPort = "127.0.0.1:0"
 
-// resolved returns the options with an IP address in each address to listen on. An empty one stays empty.
+// resolved returns the options with the host names in HTTP, Raft and Gossip replaced by IP addresses. An
+// empty address stays empty.
 func (o NodeOptions) resolved() (NodeOptions, error) {
 	var errs []error
 	resolve := func(purpose string, address *string) {
@@ -32,11 +33,15 @@ func (o NodeOptions) resolved() (NodeOptions, error) {
 	return o, optionsError(errors.Join(errs...))
 }
 
-// defaultRaft returns a free port on the IP address of gossip, which must be valid. Earlier releases
-// defaulted to 127.0.0.1, so a node that has run that way beside another gossip address stays there:
-// its certificate and the other members may depend on it.
+// defaultRaft returns the address on which Raft listens if the options name none: port 0 (any free port)
+// on the IP address of gossip, which must be a valid ip:port.
+//
+// Earlier releases defaulted to 127.0.0.1. If a node has already run with Raft on 127.0.0.1 and gossip on
+// another address, Raft stays on 127.0.0.1. The node's certificate and the other members may depend on
+// that address.
 func defaultRaft(gossip string, remembered identity) string {
-	// A new directory has no addresses, and the zero value is not the loopback address.
+	// Ignore the errors. A new directory has no addresses, and the resulting zero value differs from the
+	// loopback address.
 	lastRaft, _ := netip.ParseAddrPort(remembered.Raft)
 	lastGossip, _ := netip.ParseAddrPort(remembered.Gossip)
 	loopback := netip.MustParseAddrPort(anyLoopbackPort).Addr()
@@ -46,7 +51,8 @@ func defaultRaft(gossip string, remembered identity) string {
 	return withPortOf(gossip, anyLoopbackPort)
 }
 
-// resolveSeed returns the present addresses of a member to join, if the node may contact them all.
+// resolveSeed resolves one host:port of [NodeOptions.Join] to its current IP addresses. It fails if the
+// node's security settings forbid contacting any one of them.
 func (o NodeOptions) resolveSeed(ctx context.Context, seed string) ([]netip.AddrPort, error) {
 	all, err := o.resolver.Resolve(ctx, seed)
 	if _, unresolved := errors.AsType[livenet.LookupError](err); unresolved {
@@ -64,11 +70,12 @@ func (o NodeOptions) resolveSeed(ctx context.Context, seed string) ([]netip.Addr
 	return all, nil
 }
 
-// firstLookupTimeout bounds how long a start waits for the names to join, which are resolved again later.
+// firstLookupTimeout bounds how long a starting node waits to resolve the host names in
+// [NodeOptions.Join]. It can be short, because the names are resolved again at each attempt to join.
 const firstLookupTimeout = 2 * time.Second
 
-// checkJoin returns an error for an address to join that is malformed or not allowed. A name that
-// cannot be resolved is none, since its host may start later.
+// checkJoin returns an error for an address to join that is malformed or not allowed. A host name that
+// cannot be resolved is not an error, since its host may start later.
 func (o NodeOptions) checkJoin() error {
 	ctx, cancel := context.WithTimeout(context.Background(), firstLookupTimeout)
 	defer cancel()

@@ -8,12 +8,14 @@ import (
 	"golang.org/x/net/netutil"
 )
 
-// maxPortConnections bounds the connections to a raft or control port, and those of each kind to a
-// gossip port: of members, of other clusters, and of peers that have sent no hello yet. It allows
-// five for each of [MaxNodes]. One to raft takes 256 KiB before its peer has authenticated.
+// maxPortConnections bounds the connections to a Raft or control port. On a gossip port, it bounds
+// each of three kinds separately: those of members, of other clusters, and of peers that have not
+// identified themselves yet. The value allows five connections for each of [MaxNodes] nodes. A
+// connection to Raft takes 256 KiB of memory even before its peer has authenticated.
 const maxPortConnections = 512
 
-// limitConnections makes further connections wait until one is closed.
+// limitConnections returns a listener that accepts at most [maxPortConnections] concurrent
+// connections. Further connections wait until one is closed.
 func limitConnections(l net.Listener) net.Listener {
 	return netutil.LimitListener(l, maxPortConnections)
 }
@@ -25,8 +27,9 @@ type connectionBudget struct {
 	open []net.Conn // oldest first
 }
 
-// add counts a connection until remove. If the budget is spent, it closes the oldest one: idle
-// connections cannot keep a member out, and a member whose connection is closed dials again.
+// add counts a connection until remove is called. If the budget is used up, add closes the oldest
+// connection instead of rejecting the new one. That way, idle connections cannot lock a member out.
+// A member whose connection is closed simply dials again.
 func (b *connectionBudget) add(conn net.Conn) {
 	b.mu.Lock()
 	var oldest net.Conn
@@ -37,7 +40,7 @@ func (b *connectionBudget) add(conn net.Conn) {
 	b.open = append(b.open, conn)
 	b.mu.Unlock()
 	if oldest != nil {
-		_ = oldest.Close() // its reader gets the error
+		_ = oldest.Close() // The goroutine that reads from it gets an error.
 	}
 }
 

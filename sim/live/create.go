@@ -7,7 +7,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// createAttempts bounds the leader changes that one command outlasts.
+// createAttempts is how often [Cluster.create] tries one command, if each attempt loses its leader.
 const createAttempts = 5
 
 // create proposes a command that creates something, and retries while the outcome is unknown:
@@ -30,8 +30,9 @@ func (c *Cluster) create(ctx context.Context, command cluster.Command) error {
 // isRepetition reports whether err is the error that a command gets if it was committed before.
 //
 // The error's kind does not tell: as in OpenSearch, a group or rule that exists has the same kind as an
-// invalid one. Nor does a node's state, which may lag behind the leader's. So isRepetition applies the
-// command twice to a state of its own, and compares the errors.
+// invalid one. A node's state does not tell either, since it may lag behind the leader's. So
+// isRepetition applies the command twice to a scratch state, and compares the error of the second time
+// with err.
 func isRepetition(command cluster.Command, err error) bool {
 	commands := []cluster.Command{command}
 	if create, ok := command.(*cluster.CreateRule); ok {

@@ -4,5 +4,6 @@ package live
 
 import "syscall"
 
-// limitRetransmission leaves it to the system when to give up a connection.
+// limitRetransmission does nothing on this system, whose own defaults decide when to give up a
+// connection.
 func limitRetransmission(string, string, syscall.RawConn) error { return nil }

@@ -10,11 +10,14 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/replica"
 )
 
-// foreignFileAdvice is for a file that cannot be decoded, which may be a damaged one of ours, or the user's.
+// foreignFileAdvice is added to the error for a file that cannot be decoded. That may be a damaged file of
+// wlmsim, or an unrelated file of the user's with the same name.
 const foreignFileAdvice = "if the file is not wlmsim's, keep it and choose another data directory"
 
-// storedKeys tells a cluster.json or node.json of any release from a user's file of the same name. Every release
-// has written these files whole, by renaming, so a failed or killed start has left the same keys as any other.
+// storedKeys lists the JSON keys that wlmsim writes to a cluster.json or a node.json. The keys distinguish such
+// a file from an unrelated file of the user's with the same name, which must not be overwritten. Every release
+// has written these files atomically, by renaming, so even a failed or killed start has left a file with all its
+// keys.
 type storedKeys struct {
 	always   []string // written by every release, even with an empty value
 	optional []string
@@ -26,13 +29,15 @@ func recordKeys() storedKeys {
 
 func identityKeys() storedKeys {
 	return storedKeys{
-		always:   []string{"raft"}, // A file that only chooses this port is meant for wlmsim too.
+		// Require only this key. A handwritten file that just chooses the Raft address is meant for wlmsim too.
+		always:   []string{"raft"},
 		optional: []string{"name", "id", "roles", "gossip", "format", "pid", "peers", "members", "join", "started"},
 	}
 }
 
-// check returns an [OptionsError] if no release can have written text, which states the given data format. An
-// unknown key is allowed in the current format, to which a later release may add.
+// check returns an [OptionsError] if no release of wlmsim can have written text. format is the data format that
+// the text states. Unknown keys are allowed only if that is the current format, because a later release may add
+// keys to it.
 func (k storedKeys) check(path string, text []byte, format int) error {
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(text, &fields); err != nil {
@@ -53,14 +58,14 @@ func checkOwnIdentity(dir string) error {
 	path := filepath.Join(dir, identityFile)
 	text, err := os.ReadFile(path)
 	if err != nil {
-		return nil // loadIdentity reports it, unless the directory is new.
+		return nil // A new directory has no such file. loadIdentity reports any other error.
 	}
 	var i identity
 	if err := json.Unmarshal(text, &i); err != nil {
 		return undecodableIdentity(path, err)
 	}
 	if _, err := os.Stat(filepath.Join(dir, "raft", "raft.db")); err == nil && i.ID != "" {
-		return nil // A node has run here, though its file may have been edited since.
+		return nil // A node has run here, so the file is wlmsim's even if it has been edited since.
 	}
 	return identityKeys().check(path, text, i.Format)
 }

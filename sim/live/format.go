@@ -11,8 +11,8 @@ import (
 // to snapshots. Raise the number when an earlier release would misread a directory.
 const dataFormat = 3
 
-// checkFormat returns an error if one of those files is in a newer format. Any other problem
-// with it is left to its reader.
+// checkFormat returns an error if the node.json or cluster.json at path has a newer format than
+// [dataFormat]. It ignores any other problem with the file, which the code that loads it reports.
 func checkFormat(path string) error {
 	var marker struct {
 		Format int `json:"format"`

@@ -38,8 +38,8 @@ func (o NodeOptions) nodeConfig(self identity, seed uint64) node.Config {
 	}
 }
 
-// addNetworks makes c use the sockets. It returns the host that injects faults into them, or nil unless
-// faults are allowed.
+// addNetworks configures the Raft, gossip, HTTP and cross-cluster traffic of c to use the sockets s. It returns
+// the host that injects faults into them, or nil unless faults are allowed.
 func (o NodeOptions) addNetworks(c *node.Config, s *sockets, raftTLS, httpTLS *tls.Config) *livenet.Host {
 	if o.observer != nil {
 		s.http = o.observer.Listener(o.Name, s.http)
@@ -78,7 +78,9 @@ func (o NodeOptions) addNetworks(c *node.Config, s *sockets, raftTLS, httpTLS *t
 	return host
 }
 
-// addCallbacks makes the node that c starts report to n's verdicts, mode changes, meter and channel of failures.
+// addCallbacks sets the callbacks in c through which the node reports to n. They record the decisions of its
+// failure detection, the changes of the workload management mode, the metrics of its requests, and the error
+// that stops it.
 func (n *Node) addCallbacks(c *node.Config, o NodeOptions) {
 	if o.FailureDetection != node.DetectOpenSearch {
 		c.OnVerdict = n.verdicts.Add

@@ -45,7 +45,8 @@ type Process struct {
 	failed    chan error // receives how the process ended
 }
 
-// Bounds of a process's output: events that nobody waits for, and the bytes of a line.
+// These constants bound a process's output. Events beyond maxUnreadEvents that nobody has read are
+// dropped. maxLine is the longest line, in bytes.
 const (
 	maxUnreadEvents = 16
 	maxLine         = 16 << 20
@@ -54,8 +55,8 @@ const (
 // stopTimeout is how long a process may take to stop before it is killed.
 const stopTimeout = 10 * time.Second
 
-// StartProcess runs a command that starts a node and writes an [Event] a line to
-// standard output. It returns after EventStarted.
+// StartProcess runs a command that starts a node and writes one [Event] per line to standard output.
+// It returns after EventStarted.
 func StartProcess(name, path string, args []string, stderr io.Writer) (*Process, error) {
 	command := exec.Command(path, args...)
 	command.Stderr = stderr
@@ -90,13 +91,15 @@ func StartCommand(name string, command *exec.Cmd) (*Process, error) {
 	return p, nil
 }
 
-// readOutput passes on the lines of the process, and then waits for its end.
+// readOutput passes each line of the process's output to p.pipe or to p.events. When the output ends,
+// it waits for the process to exit.
 func (p *Process) readOutput(output io.Reader) {
 	lines := bufio.NewScanner(output)
 	lines.Buffer(nil, maxLine)
 	for lines.Scan() {
 		var e Event
-		// A library may write other lines.
+		// Skip a line that the control pipe has consumed, and one that is not JSON, which a library
+		// may have written.
 		if p.pipe.ReadLine(lines.Bytes()) || json.Unmarshal(lines.Bytes(), &e) != nil {
 			continue
 		}

@@ -15,9 +15,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/livenet"
 )
 
-// Other clusters connect to a node's gossip port, which _nodes shows as its transport address.
-// Both ends first send one of these, which are as long as keptHello. Mutual TLS follows if the
-// nodes have certificates.
+// Other clusters connect to a node's gossip port, which _nodes shows as its transport address. Both ends
+// first send one of these greetings. They have the length of keptHello, so that one read tells all kinds
+// of connection apart. Mutual TLS follows if the nodes have certificates.
 const (
 	plainRemoteHello  = "wlmsim ccs \n"
 	secureRemoteHello = "wlmsim ccss\n"
@@ -57,8 +57,8 @@ func (l *remoteLinks) hello() string {
 	return secureRemoteHello
 }
 
-// check returns an error for a remote cluster off loopback, unless there is TLS. With TLS, its
-// name need not be known yet.
+// check returns an error if the address of a remote cluster is not a loopback address and this node has no
+// TLS. With TLS, every address is accepted, even a host name that cannot be resolved yet.
 func (l *remoteLinks) check(address string) error {
 	if l.tls != nil {
 		return nil
@@ -67,7 +67,8 @@ func (l *remoteLinks) check(address string) error {
 	return err
 }
 
-// resolve returns the present addresses of a remote cluster's node, if this node may contact them all.
+// resolve returns the current IP addresses of a remote cluster's node. Without TLS, it fails unless all of
+// them are loopback addresses.
 func (l *remoteLinks) resolve(ctx context.Context, address string) ([]netip.AddrPort, error) {
 	all, err := l.resolver.Resolve(ctx, address)
 	if err != nil {
@@ -98,7 +99,8 @@ func (l *remoteLinks) dialAny(ctx context.Context, addresses []netip.AddrPort) (
 	return nil, errs[0]
 }
 
-// tlsConfig reads the other cluster's authority anew, since up --secure replaces it at each start.
+// tlsConfig returns the TLS configuration for one connection to or from another cluster. It rereads that
+// cluster's certificate authority each time, since wlmsim up --secure replaces the file at each start.
 func (l *remoteLinks) tlsConfig() (*tls.Config, error) {
 	config := l.tls.Clone()
 	if l.security.RemoteCA == "" {
@@ -131,7 +133,8 @@ func (l *remoteLinks) dialRemote(ctx context.Context, address string) (net.Conn,
 
 func (l *remoteLinks) greet(ctx context.Context, conn net.Conn, address string) (net.Conn, error) {
 	reply := make([]byte, len(l.hello()))
-	_, _ = io.WriteString(conn, l.hello()) // after an error, the reply is missing
+	// Ignore both errors. Either leaves the reply incomplete, which the switch below reports.
+	_, _ = io.WriteString(conn, l.hello())
 	_, _ = io.ReadFull(conn, reply)
 	switch {
 	case !isRemoteHello(string(reply)):
@@ -155,7 +158,8 @@ func (l *remoteLinks) greet(ctx context.Context, conn net.Conn, address string) 
 
 func isRemoteHello(text string) bool { return text == plainRemoteHello || text == secureRemoteHello }
 
-// divert serves a connection to the gossip port if its first bytes are another cluster's.
+// divert serves a connection to the gossip port if hello, its first bytes, is the greeting of another
+// cluster. It reports whether that was so.
 func (l *remoteLinks) divert(conn net.Conn, hello string) (served bool) {
 	if !isRemoteHello(hello) {
 		return false
@@ -164,7 +168,7 @@ func (l *remoteLinks) divert(conn net.Conn, hello string) (served bool) {
 	case l.slots <- struct{}{}:
 		l.serveRemote(conn, hello)
 		<-l.slots
-	default: // closing an older connection instead would fail its searches
+	default: // All slots are in use, so drop the new connection. Closing an older one would fail its searches.
 	}
 	return true
 }

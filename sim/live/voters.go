@@ -12,16 +12,22 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/control"
 )
 
-// checkVoters returns an error if no member can win an election, because the Raft configuration
-// of each needs managers that are unavailable; those are given by name, with the reason.
-// Managers that have left no longer vote, which [record.check] cannot know. A configuration may
-// be stale, so it also logs them all if ctx lasts for [control.LongElection].
+// checkVoters returns an error if no member can win an election, because the Raft configuration of each
+// member needs the votes of unavailable managers. unavailable maps the names of those managers to the
+// reasons. This check is more exact than [record.check], which cannot know that a manager has left and no
+// longer votes.
+//
+// A member's configuration may be stale, so an election can fail even if this check passes. So
+// checkVoters then waits for ctx to end. If that takes longer than [control.LongElection], it logs all
+// configurations.
 func (c *Cluster) checkVoters(ctx context.Context, unavailable map[string]string, log *slog.Logger) error {
 	var needs []string
 	electable := false
 	for _, m := range c.Members {
 		report, err := reportOf(ctx, m)
-		if err != nil { // Its voters are unknown. Ready reports a node that has failed.
+		// If the member's voters are unknown, assume that it can win. If it has failed, its Ready method
+		// reports that.
+		if err != nil {
 			electable = true
 			continue
 		}
@@ -56,13 +62,14 @@ func (c *Cluster) checkVoters(ctx context.Context, unavailable map[string]string
 	return nil
 }
 
-// describeSlowStart says what a start that is taking long waits for.
+// describeSlowStart returns the warning for a cluster that takes long to start. It says what the cluster
+// is waiting for.
 func (c *Cluster) describeSlowStart(ctx context.Context, unavailable map[string]string) string {
 	const waiting = "still waiting for the nodes to become ready"
 	hasEnoughVoters := false
 	for _, m := range c.Members {
 		report, err := reportOf(ctx, m)
-		if err != nil || report.Leader != "" { // Ready reports a node that has failed.
+		if err != nil || report.Leader != "" { // If the node has failed, its Ready method reports that.
 			return waiting
 		}
 		// Only a voter can be elected, so the configurations of other nodes do not matter.
@@ -77,8 +84,8 @@ func (c *Cluster) describeSlowStart(ctx context.Context, unavailable map[string]
 	return waiting + ": there is no leader; " + control.NoLeaderSteps
 }
 
-// majorityRuns reports whether more than half of a node's voters are running. Of a voter that joined from
-// outside, only gossip knows.
+// majorityRuns reports whether more than half of a node's voters are running. For a voter that this
+// cluster did not start, such as one that joined later, it relies on the node's gossip.
 func (c *Cluster) majorityRuns(report *control.Report, unavailable map[string]string) bool {
 	running := 0
 	for name, isAlive := range report.Voters {
