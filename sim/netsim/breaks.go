@@ -4,10 +4,11 @@ package netsim
 // closes. Both hosts must have called OnBreak, and each for one port only. report gets the other host's address
 // with that port. It runs on the network's goroutine and must not wait for the network.
 //
-// A connection breaks when the other host crashes, or when a cut has stalled a message in either direction for
-// too long: a packet beyond its timeout, or a stream's data until the server has closed the stream. Loss alone
-// breaks none, since the connection's other messages are then only late. The news travels like a packet, so a cut
-// delays it. No connection breaks while [Network.HoldBack] is in force.
+// A connection breaks when the other host crashes. It also breaks when a partition has delayed a message in
+// either direction for too long: a packet beyond its timeout, or a stream's data until the server has closed the
+// stream. Loss alone breaks no connection, since the connection's other messages are then only late. The notice
+// of a break travels like a packet, so a partition delays it too. No connection breaks while [Network.HoldBack]
+// is in force.
 func (k KeptConnections) OnBreak(report func(address string)) {
 	k.host.net.mu.Lock()
 	defer k.host.net.mu.Unlock()
@@ -17,7 +18,7 @@ func (k KeptConnections) OnBreak(report func(address string)) {
 	}
 }
 
-// watchesLocked reports whether the host wants to hear of the breaks of connections to a port.
+// watchesLocked reports whether the host has called [KeptConnections.OnBreak] for a port.
 func (h *Host) watchesLocked(port int) bool { return h.watcher != nil && h.watcher.port == port }
 
 // reportCrashLocked tells another host that h has crashed, if either had dialed the other.
@@ -29,7 +30,8 @@ func (h *Host) reportCrashLocked(other *Host) {
 	there.connected, back.connected = false, false
 }
 
-// reportLossLocked tells both ends of the link that a message to a port is lost.
+// reportLossLocked breaks the pooled connection of a link because a message to a port was lost. Both hosts are
+// notified. It does nothing unless the receiver has called [KeptConnections.OnBreak] for that port.
 func (l *link) reportLossLocked(port int) {
 	if l.to.watchesLocked(port) {
 		l.sendResetLocked()
@@ -37,21 +39,23 @@ func (l *link) reportLossLocked(port int) {
 	}
 }
 
-// reportUnreadLocked is called when data in this direction of a stream will never be read.
+// reportUnreadLocked is called when data in this direction of a stream will never be read. If the data is the
+// dialer's and a partition has delayed it, that counts as a break of the pooled connection.
 func (h *half) reportUnreadLocked() {
 	if s := h.to.stream; h == &s.there && h.wasStalled {
 		h.link.reportLossLocked(s.port)
 	}
 }
 
-// keptReset is the news of a broken connection, on its way to one end.
+// keptReset is a message in flight that tells one host that its pooled connection has broken; see
+// [KeptConnections.OnBreak].
 type keptReset struct {
 	link *link
 	from string // address of the other end
 	to   *listener
 }
 
-// sendResetLocked sends the news of a break over the link.
+// sendResetLocked tells the link's receiver that its pooled connection to the link's sender has broken.
 func (l *link) sendResetLocked() {
 	if l.from.watcher == nil || l.to.watcher == nil || l.from.net.holds != nil {
 		return
@@ -60,7 +64,8 @@ func (l *link) sendResetLocked() {
 	r.transmitLocked()
 }
 
-// transmitLocked schedules the arrival. Resets have their own random numbers, so they move no other message.
+// transmitLocked schedules the reset's arrival. Resets have their own random numbers, so sending one does not
+// change the latency of any other message.
 func (r *keptReset) transmitLocked() {
 	delay := r.link.streamDelayLocked(r.link.flowLocked("reset", r.to.port).next())
 	n := r.link.from.net

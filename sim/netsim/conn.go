@@ -26,10 +26,10 @@ type conn struct {
 	in, out       *half
 
 	// Guarded by the network's lock.
-	opened                      bool  // the dial was answered, or the listener has the connection
+	opened                      bool  // true once the dial has succeeded, or the server's end is in the backlog
 	gone                        error // why this end is closed; nil while it is open
 	readDeadline, writeDeadline time.Time
-	place                       *list.Element // in the host's conns; nil if it was never there
+	place                       *list.Element // this end's entry in host.conns; nil if it was never added
 }
 
 // Errors of a reset connection, as package net returns them.
@@ -110,15 +110,16 @@ func (c *conn) writeLocked(p []byte) (sent int, err error) {
 			continue
 		}
 		c.tapLocked(p[sent : sent+k])
-		if c.gone == nil && !c.out.ended && !c.out.reset { // it may have been closed during tapLocked
+		// tapLocked has released the lock, so the connection may have been closed meanwhile.
+		if c.gone == nil && !c.out.ended && !c.out.reset {
 			c.out.writeLocked(p[sent : sent+k])
 			sent += k
 		}
 	}
 }
 
-// tapLocked passes bytes to the taps, without the lock. Other writers wait meanwhile,
-// so the window cannot fill.
+// tapLocked passes bytes to the taps, and releases the lock while it does so. Other writers still
+// wait for this Write, so they cannot use up the room in the window meanwhile.
 func (c *conn) tapLocked(p []byte) {
 	if len(c.out.sinks) == 0 {
 		return
@@ -145,7 +146,8 @@ func (c *conn) unwritableLocked() error {
 	return nil
 }
 
-// CloseWrite ends the direction from this end. The other direction stays open.
+// CloseWrite ends the sending direction of this end, so that the peer reads EOF. This end can still
+// read.
 func (c *conn) CloseWrite() error {
 	n := c.host.net
 	n.mu.Lock()
@@ -190,7 +192,9 @@ func (c *conn) leaveLocked(cause error) {
 		c.host.conns.Remove(c.place)
 	}
 	c.in.bytes.Next(c.in.arrived)
-	if c.in.uncredited > 0 { // the writers would wait forever; now they get a reset
+	// Wake the writers that wait for a delayed window update, which will never come now. Their next
+	// write causes a reset.
+	if c.in.uncredited > 0 {
 		c.in.writers.wake()
 	}
 	c.in.arrived, c.in.uncredited = 0, 0

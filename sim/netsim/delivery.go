@@ -34,7 +34,7 @@ type Why uint8
 
 // The reasons.
 const (
-	ByCut     Why = iota + 1 // a cut started while it was in flight
+	ByCut     Why = iota + 1 // a partition started while it was in flight
 	QueueFull                // its socket's queue was full
 	NoSocket                 // no socket has the port, or the host is down
 )
@@ -88,8 +88,8 @@ type Stats struct {
 	// Sent counts the written datagrams. Delivered counts those that were added to a
 	// socket's queue, including duplicates.
 	Sent, Delivered uint64
-	// These count dropped datagrams: lost by a link, dropped by a cut, by a full queue
-	// or link, or sent to a port without a socket.
+	// These count the dropped datagrams by cause. Lost is for a link's loss rate, Cut for
+	// partitions, Full for a full queue or link, and Unreachable for a port without a socket.
 	Lost, Cut, Full, Unreachable uint64
 	// Duplicated and Reordered count the datagrams with these faults.
 	Duplicated, Reordered uint64

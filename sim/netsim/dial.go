@@ -15,15 +15,16 @@ func (h *Host) Dial(ctx context.Context, address string) (net.Conn, error) {
 	return h.DialContext(ctx, "tcp", address)
 }
 
-// DialPooled is like Dial for callers with a connection pool. Only the first dial to a
-// port takes a round trip, and the first one after a cut between the hosts or a crash
-// of one of them.
+// DialPooled is like Dial, but simulates a caller with a connection pool: normally it returns at once. It takes a
+// round trip only for the first dial to a port, and for the first dial after a partition between the two hosts or
+// a crash of either.
 func (h *Host) DialPooled(ctx context.Context, address string) (net.Conn, error) {
 	return h.dial(ctx, "tcp", address, true)
 }
 
-// HasPooled reports whether this host's connection pool is ready for a port of another: [Host.DialPooled] would take no
-// round trip, and no earlier call for that host is still waiting for one.
+// HasPooled reports whether this host has a pooled connection to a port of the host to. That means that
+// [Host.DialPooled] would take no round trip, and that no earlier pooled dial to that host is still waiting for
+// its response.
 func (h *Host) HasPooled(to *Host, port int) bool {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
@@ -137,8 +138,8 @@ func (c *conn) connect(ctx context.Context, pooled bool) error {
 	}
 }
 
-// giveUpLocked ends a dial without an answer. If it has not arrived it is dropped,
-// otherwise the other end is reset.
+// giveUpLocked ends a dial that has had no response. If the dial has not reached the other host yet, it is
+// dropped. Otherwise the other end is reset.
 func (c *conn) giveUpLocked() {
 	if c.out.items.len > 0 && c.out.items.at(0).what == Dialled {
 		c.out.forgetLocked()

@@ -18,13 +18,13 @@ type half struct {
 
 	bytes      bytes.Buffer  // unread bytes, then those in flight
 	arrived    int           // number of unread bytes
-	uncredited int           // bytes that were read, but a cut delays the window update
+	uncredited int           // bytes that were read, but still fill the window because a partition delays the update
 	items      ring[sending] // messages in flight, in order
-	last       int64         // arrival of the last message, without cuts
+	last       int64         // when the last message is due to arrive, unless a partition delays it
 	sent       int64         // when the last message was sent
-	seq        uint64        // event for the arrival of the first message, or 0
-	stalled    bool          // a cut delays it; see link.stalled
-	wasStalled bool          // a cut has delayed it at some time
+	seq        uint64        // number of the event that delivers the first message, or 0 if none is scheduled
+	stalled    bool          // true while a partition delays the messages; see link.stalled
+	wasStalled bool          // true if a partition has ever delayed them
 	held       bool          // its first message waits for Deliver; see Network.held
 
 	writing      bool // a Write is in progress
@@ -68,7 +68,7 @@ func (h *half) sendLocked(what Kind, bytes int) {
 	at := now + h.delayLocked()
 	h.sent = now
 	if what == Data && h.mergesLocked(at <= h.last) {
-		h.tail().bytes += bytes // it would arrive right after the message before
+		h.tail().bytes += bytes // The bytes would arrive right after the previous message anyway.
 		return
 	}
 	h.last = max(at, h.last+1)
@@ -82,8 +82,9 @@ func (h *half) sendLocked(what Kind, bytes int) {
 	}
 }
 
-// mergesLocked reports whether bytes can be added to the last message, which saves an
-// event. They can if both would arrive together.
+// mergesLocked reports whether new bytes can be added to the last message in flight, which saves an
+// event. That message must be data. together is the caller's finding that both would arrive at the
+// same time.
 func (h *half) mergesLocked(together bool) bool {
 	return together && h.items.len > 0 && h.tail().what == Data
 }
@@ -96,7 +97,7 @@ func (h *half) delayLocked() int64 {
 	return h.link.streamDelayLocked(message(h.seed, h.count))
 }
 
-// awaitLocked schedules the arrival of the first message, unless it is held.
+// awaitLocked schedules the arrival of the first message, unless [Network.HoldBack] holds it.
 func (h *half) awaitLocked() {
 	if h.net.holdsLocked(h) {
 		h.held = true
@@ -106,14 +107,15 @@ func (h *half) awaitLocked() {
 	h.seq = h.net.scheduleLocked(h.items.at(0).at, h)
 }
 
-// stallLocked delays the messages until the cut heals.
+// stallLocked delays the messages until all partitions of the link have healed.
 func (h *half) stallLocked() {
 	h.stalled, h.wasStalled = true, true
 	h.seq = 0
 	h.link.stalled = append(h.link.stalled, h)
 }
 
-// resumeLocked sends the delayed messages again. They arrive together.
+// resumeLocked is called when the link's partitions have healed. It sends the delayed messages
+// again, and they arrive together.
 func (h *half) resumeLocked() {
 	h.stalled = false
 	at := h.net.nowLocked() + h.delayLocked()
@@ -147,8 +149,8 @@ func (h *half) endLocked() {
 	h.writers.wake()
 }
 
-// arriveLocked delivers the first message. It returns false if the event is outdated or
-// a cut delays the message.
+// arriveLocked delivers the first message. It returns false if a partition delays the message, or
+// if the event seq has been cancelled or replaced since it was scheduled.
 func (h *half) arriveLocked(seq uint64) (Delivery, bool) {
 	if seq != h.seq {
 		return Delivery{}, false
@@ -156,8 +158,8 @@ func (h *half) arriveLocked(seq uint64) (Delivery, bool) {
 	return h.arriveNowLocked()
 }
 
-// arriveNowLocked delivers the first message, even if it is not due. It returns false
-// if a cut delays the message.
+// arriveNowLocked delivers the first message, even if it is not due. It returns false if a
+// partition delays the message.
 func (h *half) arriveNowLocked() (Delivery, bool) {
 	h.seq = 0
 	if h.link.cuts > 0 {
@@ -218,8 +220,8 @@ func (h *half) applyDataLocked(bytes int) {
 	h.reportUnreadLocked()
 }
 
-// readLocked reads bytes that have arrived, and updates the writer's window. A cut in
-// the other direction delays the update.
+// readLocked reads bytes that have arrived, and updates the writer's window. A partition in the
+// other direction delays the update.
 func (h *half) readLocked(p []byte) int {
 	k := min(len(p), h.arrived)
 	copy(p, h.bytes.Next(k))

@@ -11,9 +11,9 @@ import (
 // closes a connection. It is called with the network's lock held and must not call the
 // network.
 //
-// Bytes that are sent at the same time on a stream are one message. Datagrams are not
-// held, nor are messages that are already in flight or that have no reader. During a
-// cut, messages wait for its end first.
+// Bytes that are sent at the same time on a stream are one message. Datagrams are not held, nor are
+// messages that are already in flight or that have no reader. During a partition, a message is only
+// held once the partition has healed.
 //
 // HoldBack(nil) ends this: the held messages arrive at once.
 func (n *Network) HoldBack(match func(from, to string, port int, what Kind) bool) {
@@ -31,8 +31,8 @@ func (n *Network) HoldBack(match func(from, to string, port int, what Kind) bool
 	}
 }
 
-// Held returns the next held message of each stream and direction. Those that have been
-// next for the longest time come first.
+// Held returns the messages that [Network.Deliver] can deliver now: the first held message of each
+// direction of each stream. They are sorted by how long they have been the first, longest first.
 func (n *Network) Held() []Delivery {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -73,13 +73,15 @@ func (n *Network) Due() (time.Duration, bool) {
 	return max(0, n.events[0].At-time.Duration(n.nowLocked())), true
 }
 
-// holdsLocked reports whether the first message of a half has to be held.
+// holdsLocked reports whether [Network.HoldBack] applies to the first message in one direction of a
+// stream.
 func (n *Network) holdsLocked(h *half) bool {
 	return n.holds != nil && h.to.gone == nil && h.link.from != h.link.to &&
 		n.holds(h.link.from.name, h.link.to.name, h.from.stream.port, h.items.at(0).what)
 }
 
-// unholdLocked removes a half from the held ones.
+// unholdLocked removes one direction of a stream from n.held. It does not schedule the held
+// message.
 func (n *Network) unholdLocked(h *half) {
 	if h.held {
 		h.held = false
@@ -87,7 +89,8 @@ func (n *Network) unholdLocked(h *half) {
 	}
 }
 
-// unholdUnreadLocked lets a held message arrive by itself because it has no reader.
+// unholdUnreadLocked is called when the reader has closed its end. A held message then arrives
+// without a call of [Network.Deliver], since messages without a reader are not held.
 func (h *half) unholdUnreadLocked() {
 	if h.held {
 		h.net.unholdLocked(h)
@@ -95,7 +98,8 @@ func (h *half) unholdUnreadLocked() {
 	}
 }
 
-// stallHeldLocked makes the held messages of a link wait for the end of a cut.
+// stallHeldLocked is called when a link is partitioned. The messages that [Network.HoldBack] holds
+// on it can no longer be delivered, and wait for the partition to heal instead.
 func (l *link) stallHeldLocked() {
 	for _, h := range slices.Clone(l.from.net.held) {
 		if h.link == l {

@@ -131,7 +131,7 @@ func (p *PacketConn) sendLocked(f *flow, port int, b []byte) {
 	f.link.traffic++
 	fate := f.link.faultsLocked().datagramFate(f.next())
 	switch {
-	case p.closed: // during tapLocked
+	case p.closed: // The socket was closed while tapLocked had released the lock.
 		return
 	case f.link.cuts > 0:
 		n.stats.Cut++

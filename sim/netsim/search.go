@@ -16,8 +16,8 @@ type Sighting struct {
 	// Offset is the position of the pattern in the direction of the stream, or in the
 	// datagram.
 	Offset int64
-	// Next is the text after the pattern, at most 8 KiB, as far as it was in the
-	// same write as the end of the pattern.
+	// Next is the text that follows the pattern, up to 8 KiB. It only extends to the end of the write
+	// in which the pattern ended.
 	Next string
 }
 
@@ -105,8 +105,8 @@ func (s *Search) note(sighting Sighting) {
 	}
 }
 
-// streamSearch searches one direction of a stream. It keeps the end of the bytes so
-// far, which is one byte shorter than the pattern.
+// streamSearch searches one direction of a stream. To find a pattern that is split over writes, it
+// keeps the last len(pattern)-1 bytes in tail.
 type streamSearch struct {
 	search *Search
 	flow   Flow
@@ -116,8 +116,8 @@ type streamSearch struct {
 
 func (s *streamSearch) see(b []byte) {
 	keep := len(s.search.pattern) - 1
-	// An occurrence that starts in the tail ends within the next keep bytes. The tail
-	// alone is too short for one.
+	// First search the tail together with the next keep bytes, where any occurrence that starts in the
+	// tail must end. Each part alone is shorter than the pattern, so no occurrence is found twice.
 	seam := append(s.tail, b[:min(keep, len(b))]...)
 	s.search.look(s.flow, seam, s.seen-int64(len(s.tail)))
 	if len(b) > keep {

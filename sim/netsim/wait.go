@@ -45,7 +45,7 @@ func (n *Network) waitLocked(l *waiters, deadline time.Time, done <-chan struct{
 		*l = slices.Delete(*l, i, i+1)
 	}
 	select {
-	case <-w.ch: // woken after the deadline or done
+	case <-w.ch: // Discard a wake-up that came after the deadline or done, since w is reused.
 	default:
 	}
 	if len(n.idle) < maxIdleWaiters {

@@ -11,7 +11,7 @@ import (
 	"github.com/wlmsim/wlmsim/internal/faultgate"
 )
 
-// Host applies faults to the sockets of one run of a node.
+// Host applies faults to the sockets of a node, from one start until the node stops or crashes.
 type Host struct {
 	// Tap, if set, is called for each direction of a dialed connection and for each datagram.
 	// The function that it returns receives the bytes. Set it before the first use.
@@ -31,7 +31,7 @@ type linkTable struct {
 	replaced chan struct{}
 }
 
-// NewHost returns a host with its first links.
+// NewHost returns a host whose links start with the given partitions and latencies.
 func NewHost(links Links) *Host {
 	h := &Host{}
 	h.ctx, h.cancel = context.WithCancel(context.Background())
@@ -39,13 +39,15 @@ func NewHost(links Links) *Host {
 	return h
 }
 
-// SetLinks replaces the links, also those of open connections.
+// SetLinks replaces the partitions and latencies of the host's links. The change also affects open
+// connections.
 func (h *Host) SetLinks(links Links) {
 	close(h.table.Swap(&linkTable{links, make(chan struct{})}).replaced)
 }
 
-// Close closes all connections, as the end of a process does. Nothing is sent afterwards.
-// Listeners are left to their owner, but reset what they accept.
+// Close closes all connections, as the end of a process does. Nothing is sent afterwards. Close does not
+// close the listeners, which is their owner's job. Any connection that they accept afterwards is closed at
+// once.
 func (h *Host) Close() {
 	h.cancel()
 	for socket := range h.open.Range {
@@ -70,7 +72,7 @@ func (h *Host) MaxRoundTrip(peer string) time.Duration {
 	return h.path(peer, outbound).MaxLatency + h.path(peer, inbound).MaxLatency
 }
 
-// send reports a message and returns its latency.
+// send reports a message to h.Sent, and returns a random latency for it. It does not transmit anything.
 func (h *Host) send(peer string, d direction) time.Duration {
 	if h.Sent != nil {
 		h.Sent(peer, d == inbound)
@@ -81,7 +83,7 @@ func (h *Host) send(peer string, d direction) time.Duration {
 // arrival returns when a message that is sent now arrives, unless a partition delays it.
 func (h *Host) arrival(peer string, d direction) time.Time { return time.Now().Add(h.send(peer, d)) }
 
-// awaitArrival waits until a time, and then for as long as the path is partitioned.
+// awaitArrival waits until the time at, and then for as long as the path is partitioned.
 func (h *Host) awaitArrival(ctx context.Context, peer string, d direction, at time.Time) error {
 	for h.ctx.Err() == nil {
 		table := h.table.Load()
@@ -119,7 +121,7 @@ func (h *Host) own(conn net.Conn) net.Conn {
 	owned := &ownedConn{conn, h}
 	h.open.Store(owned, nil)
 	if h.ctx.Err() != nil {
-		_ = owned.Close() // its first use reports that
+		_ = owned.Close() // The caller gets an error when it first uses the connection.
 	}
 	return owned
 }

@@ -49,8 +49,8 @@ func (f *Fault) Affects(from, to string) bool {
 	return i >= 0 && j >= 0 && (i < j || i > j && !f.OneWay)
 }
 
-// LinksOf returns the links of a node, given the addresses of all nodes by name. Partitions
-// add up; of several latencies the last applies.
+// LinksOf returns the links of a node, given the addresses of all nodes by name. A path is blocked
+// if any of the faults partitions it. If several faults set its latency, the last one applies.
 func LinksOf(node string, addresses map[string][]string, faults []*Fault) Links {
 	links := Links{}
 	for peer, all := range addresses {

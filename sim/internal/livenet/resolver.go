@@ -11,7 +11,7 @@ import (
 )
 
 // Resolver turns the addresses that users give into IP addresses. Whoever checks an address must
-// resolve it first and then use only the result, since a second lookup can have another response.
+// resolve it first and then use only the result, since a second lookup can return other addresses.
 type Resolver struct {
 	// Lookup returns the addresses of a host name. Nil means the system's resolver.
 	Lookup func(ctx context.Context, host string) ([]netip.Addr, error)
@@ -23,7 +23,7 @@ type LookupError struct{ error }
 // Unwrap returns the cause.
 func (e LookupError) Unwrap() error { return e.error }
 
-// lookupTimeout allows for one name server that does not respond.
+// lookupTimeout is long enough to try a second name server if the first does not respond.
 const lookupTimeout = 8 * time.Second
 
 // Resolve returns the addresses that host:port stands for, at least one, with IPv4 first. The host
@@ -64,8 +64,9 @@ func (r Resolver) addressesOf(ctx context.Context, host string) ([]netip.Addr, e
 	return net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 }
 
-// ResolveOne returns the one ip:port to listen on for an address. It is a loopback address only if
-// all addresses of the host are, so a check of the result holds for each of them.
+// ResolveOne chooses one ip:port to listen on for an address. If the host has an address that is
+// not on loopback, it chooses such an address. So a caller that finds the result to be on loopback
+// knows that all the host's addresses are.
 func (r Resolver) ResolveOne(ctx context.Context, address string) (string, error) {
 	all, err := r.Resolve(ctx, address)
 	if err != nil {

@@ -8,13 +8,14 @@ import (
 	"time"
 )
 
-// A writer blocks when maxSegments of up to segmentBytes are in flight, as with a full TCP window.
+// A writer blocks once maxSegments segments are in flight, as with a full TCP window. Each segment has up to
+// segmentBytes bytes.
 const (
 	maxSegments  = 1024
 	segmentBytes = 16 << 10
 )
 
-// segment is a piece of a stream in flight. One without bytes is its end.
+// segment is a piece of a stream in flight. A segment without bytes marks the end of the stream.
 type segment struct {
 	bytes   []byte
 	arrival time.Time
@@ -32,10 +33,11 @@ func (h *Host) Dial(ctx context.Context, address string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	near, far := net.Pipe() // which implements the deadlines
+	near, far := net.Pipe() // The caller gets a pipe, because that implements deadlines.
 	far = h.own(far)
 	owned := h.own(socket)
-	// Bytes in flight have left the node, so they bypass the owned socket, which would hold them during a pause.
+	// Write to the raw socket, because owned blocks while the host is paused. Bytes that are in flight have
+	// already left the node, so a pause must not stop them.
 	go h.relay(far, writeCloser{socket, owned}, address, outbound)
 	go h.relay(owned, far, address, inbound)
 	return relayedConn{near, socket}, nil
@@ -54,7 +56,7 @@ func (h *Host) relay(from net.Conn, to io.WriteCloser, peer string, d direction)
 	defer to.Close()
 	for s := range inFlight {
 		if h.awaitArrival(h.ctx, peer, d, s.arrival) == nil && len(s.bytes) > 0 {
-			_, _ = to.Write(s.bytes) // the other direction reports a broken connection
+			_, _ = to.Write(s.bytes) // If the connection is broken, the relay of the other direction notices.
 		}
 	}
 }
