@@ -12,12 +12,12 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// maxGeneratedExpectations is how many unmet expectations of a generated test are shown. One bug can fail
-// dozens, and the earliest are closest to it.
+// maxGeneratedExpectations is how many unmet expectations of a generated test are shown. One bug can fail dozens,
+// and the earliest failures are closest to the cause.
 const maxGeneratedExpectations = 3
 
-// isGeneratedFailure reports whether a result is that of a test of wlmsim fuzz, or of the replay of a saved
-// cluster, and did not pass.
+// isGeneratedFailure reports whether a result did not pass and comes from a test that wlmsim fuzz has generated.
+// That includes a run of a generated cluster scenario that was saved as a file.
 func isGeneratedFailure(r *result.Result) bool {
 	return r.Verdict != check.Passed && (r.Generated || isGenerated(r))
 }
@@ -41,8 +41,9 @@ func writeGeneratedFailure(w io.Writer, r *result.Result, o Options) error {
 	return b.Flush()
 }
 
-// decisiveChecks returns the checks that have the result's verdict: all invariants, and then the earliest
-// expectations. It counts the other checks that failed or were inconclusive.
+// decisiveChecks selects among the checks that have the same verdict as the whole result. It returns all such
+// invariants, and then the earliest maxGeneratedExpectations such expectations. omitted counts the other checks
+// that failed or were inconclusive.
 func decisiveChecks(r *result.Result) (shown []result.Check, omitted int) {
 	var expectations []result.Check
 	for _, c := range r.Checks {

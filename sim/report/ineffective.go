@@ -9,8 +9,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// ineffectiveFaults returns a line for each fault that had no effect with some of several seeds. A fault that
-// never took effect has an entry instead.
+// ineffectiveFaults returns a line for each fault that had no effect with some seeds, but did with others. A fault
+// that took effect with no seed is left out, because it is reported as a [triage.Entry].
 func (p *part) ineffectiveFaults() (lines []string) {
 	for runs, under := range p.withSeveralSeeds {
 		faults, _ := triage.IneffectiveFaults(runs)
@@ -43,7 +43,8 @@ func withoutSummedNotes(results []*result.Result) (rest []*result.Result) {
 	return rest
 }
 
-// runsWithIneffectiveFaults returns a suffix for the summary line, or "" if all faults of drawn files took effect.
+// runsWithIneffectiveFaults returns a suffix for the summary line, such as "; 3 with a fault that had no effect".
+// It returns "" if there is no such run; see [triage.IneffectiveFault].
 func runsWithIneffectiveFaults(results []*result.Result) (text string) {
 	runs, never := 0, 0
 	for _, file := range parts(results) {

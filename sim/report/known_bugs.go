@@ -13,9 +13,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// checks writes some checks of a result. Those that only known bugs broke need no action, so
-// they come last, as one line per bug. They are written in full if the report is verbose, or if the
-// exploration has executed only one schedule, as a replay does, so that its details are what the reader is after.
+// checks writes the given checks of a result. Checks that failed only because of known bugs need no action, so they
+// come last, as one line per bug. They are written in full in two cases: if the report is verbose, or if an
+// exploration has executed only one schedule. That is usually a replay, whose reader wants the details.
 func (p *printer) checks(r *result.Result, checks []result.Check) {
 	isReplay := r.Exploration != nil && r.Exploration.Schedules == 1
 	var brief result.Result
@@ -59,8 +59,9 @@ func (p *printer) knownBug(sentence, invariants string) {
 	fmt.Fprintf(p, "  %s\n", columns.Indent(clean(line), "    ", cmp.Or(p.Width, lineWidth)))
 }
 
-// comparedBugs states each known bug of a comparison once, with the columns that have reproduced it. It leaves out
-// the results whose bugs the report states anyway: explorations, runs that did not pass, and several seeds.
+// comparedBugs states each known bug of a comparison once, with the columns that have reproduced it. It skips
+// explorations, runs that did not pass, and columns with several seeds, because the report states their bugs
+// elsewhere.
 func (p *printer) comparedBugs(of *part) {
 	type statement struct{ sentence, invariants string }
 	var all []statement

@@ -92,7 +92,8 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 	}
 }
 
-// searchesOfSteps says why the headline of a run has more searches than its table of loads, if it has.
+// searchesOfSteps writes a note if the file's steps have sent searches. The headline counts those searches but the
+// table of loads does not, so the numbers would seem to disagree.
 func (p *printer) searchesOfSteps(r *result.Result) {
 	if n := r.Searches.Sent - outcome.Metrics.Sent.Of(countsOfLoads(r)); n > 0 {
 		note := "(The run's total includes " + english.Count(n, "search") + " that the file's steps sent. The tables count only the loads' searches.)"
@@ -136,8 +137,9 @@ func hasOneExplainedCause(r *result.Result) bool {
 	return explained && slices.Contains([]int{c.NodeLimit, c.SharedLimit, c.OwnerUnavailable, c.FullPool}, all)
 }
 
-// causeLines splits a load's 429s and its errors by cause. A line is left out if no cause is known, as
-// in results from wlmsim 0.3.0 and earlier, and that of the 429s also if they are explained below.
+// causeLines returns a line that splits a load's 429s by cause, and another for its errors. A line is left out if
+// no cause is known, as in results from wlmsim 0.3.0 and earlier. The line for the 429s is also left out if
+// explained is set; see [hasOneExplainedCause].
 func causeLines(load string, runs []result.Searches, explained bool) (lines []string) {
 	counts := outcome.Of(runs...)
 	if !explained && counts.Causes() != (result.Causes{}) {
@@ -153,8 +155,8 @@ func causeLines(load string, runs []result.Searches, explained bool) (lines []st
 	return lines
 }
 
-// slowestError says how long the slowest error took, or returns "" if that was under a second. The
-// columns of latencies cover only served searches, and so miss one that hangs and then fails.
+// slowestError says how long the slowest error took, or returns "" if that was under a second. The columns of
+// latencies cover only served searches, and so miss a search that hangs and then fails.
 func slowestError(runs []result.Searches) string {
 	ms := 0.0
 	for _, s := range runs {

@@ -31,7 +31,7 @@ func Steps(r *result.Result) string {
 type shownSchedule struct {
 	title, schedule string
 	steps           []result.Step
-	violations      []result.Check // the checks that name one of the steps
+	violations      []result.Check // the checks that were violated at one of these steps
 }
 
 // has reports whether the schedule has an event of the given kind.
@@ -71,7 +71,8 @@ func shownSchedules(r *result.Result) (schedules []shownSchedule) {
 	return schedules
 }
 
-// firstFailure returns the story of the first failed check that has one, or else the first story.
+// firstFailure finds the first failed check whose schedule is in schedules, and returns that schedule. If there is
+// no such check, it returns schedules[0].
 func firstFailure(checks []result.Check, schedules []shownSchedule) shownSchedule {
 	for _, c := range checks {
 		i := slices.IndexFunc(schedules, func(s shownSchedule) bool { return s.schedule == c.Schedule })
@@ -240,8 +241,9 @@ func isOtherSearch(previous, s *result.Step) bool {
 	return narration.NestedSearchOf(s) != narration.NestedSearchOf(previous)
 }
 
-// sharesCondensedRow is like [sharesRow], but a minor event also joins the previous step of its thread.
-// An event is minor if it has no Words, or if it only announces the next one.
+// sharesCondensedRow is like [sharesRow], but a minor event also joins the row of the previous event if that is an
+// earlier step of the same thread. An event is minor if it has no description for people (see [result.Step.Words]),
+// or if it only marks the start of an acquire or a map write, whose result is the next event.
 func sharesCondensedRow(previous, s *result.Step) bool {
 	announces := s.Text == string(probe.AcquireBegin) || s.Text == string(probe.MapWriteBegin)
 	minor := (s.Words == "" || announces) && !startsOrEndsLag(s) && s.Kind != result.Preempted && !isOtherSearch(previous, s)
@@ -277,7 +279,7 @@ func (s rowEvents) inWords() rowEvents {
 	for i, event := range s {
 		switch kind := probe.Step(event.Kind); {
 		case kind == probe.FannedOut && i+1 < len(s) && s[i+1].Kind == string(probe.DataNodeAnswer): // The next event implies this one.
-		case kind == history.Message: // Its Text is its name in a schedule.
+		case kind == history.Message: // Keep the Text, which is how a schedule names this message.
 			major = append(major, event)
 		case event.Words != "" && slices.Contains(ofNode, event.Kind): // The node does this, and not the row's thread.
 			event.Text = event.Node + " " + event.Words
@@ -286,7 +288,7 @@ func (s rowEvents) inWords() rowEvents {
 			event.Text = narration.WordsOf(&event)
 			major = append(major, event)
 		case kind == history.FaultBegin || kind == history.FaultEnd: // This is a crash, which the node's own events report.
-		case kind == probe.SharedGrant: // Only the owner knows the count, so its steps are not minor.
+		case kind == probe.SharedGrant: // Keep this step: only the bucket's owner knows the count.
 			event.Text = event.Node + " grants a shared permit" + strings.TrimPrefix(event.Text, event.Kind)
 			major = append(major, event)
 		case kind == probe.SharedReturn:

@@ -42,7 +42,8 @@ func Sizing(w io.Writer, r *result.Result, o Options) error {
 	return err
 }
 
-// fullSizing returns the paragraphs of an answer with its table. Each is a list of lines.
+// fullSizing returns the paragraphs of the full report of wlmsim size, which has the table. Each paragraph is a
+// list of lines.
 func (p *printer) fullSizing(whole *result.Sizing) [][]string {
 	s := new(*whole)
 	s.Lines = slices.DeleteFunc(slices.Clone(s.Lines), func(l result.Line) bool { return l.Minor })
@@ -61,7 +62,8 @@ func (p *printer) fullSizing(whole *result.Sizing) [][]string {
 	return append(paragraphs, p.wrappedEach(sizeLegend(s)), p.wrappedEach(s.Answer[summary:]), requests)
 }
 
-// briefSizing returns the paragraphs of an answer without its table. Each is a list of lines.
+// briefSizing returns the paragraphs of the brief report of wlmsim size, which has no table. Each paragraph is a
+// list of lines.
 func (p *printer) briefSizing(s *result.Sizing) [][]string {
 	paragraphs := [][]string{nil}
 	for _, sentence := range s.Brief {
@@ -85,7 +87,7 @@ func (p *printer) wrappedEach(sentences []string) (lines []string) {
 	return lines
 }
 
-// requestLines returns a request as it is typed in Dev Tools, below a comment.
+// requestLines returns a request as it is typed in the Dev Tools of OpenSearch Dashboards, preceded by a comment.
 func (p *printer) requestLines(r result.Request, comment string) []string {
 	return []string{
 		"# " + columns.Indent(clean(comment), "# ", cmp.Or(p.Width, math.MaxInt)),

@@ -17,7 +17,8 @@ import (
 const (
 	// stepsWidth is the width of the table of steps if there is no terminal.
 	stepsWidth = 80
-	// These many lines of the table fit a screen of 24 rows, with the verdict and with a failed check.
+	// These are the most lines that the table may have in a passed run, and in any other run. The table then fits
+	// on a screen of 24 rows, together with the verdict and a failed check.
 	passedTableLines = 21
 	failedTableLines = 16
 	// maxClause is the width at which an error's reason is cut, unless the report is verbose.
@@ -33,14 +34,14 @@ type stepCells struct {
 	at, action   string
 	results      []string
 	omitsResults bool
-	// bracket precedes the action if the row is part of a registration lag, and bracketBelow precedes
-	// the row's further lines.
+	// bracket is the piece of the margin bracket that marks a registration lag (see [lag]), and is printed before
+	// the action. bracketBelow is the piece for the row's further lines. Both are "" outside a lag.
 	bracket, bracketBelow string
 }
 
-// stepRows writes what each step of a run did. Of a long table it writes only the rows around the
-// first failure, unless the report is verbose. hint then says how to see the others. It returns the rows
-// that it has left out, in whole or in part.
+// stepRows writes a table of what each step of a run did. If the table is long and the report is not verbose, it
+// writes only the rows around the first failure, and appends hint to the lines that count the other rows. It
+// returns the rows that it has left out, in whole or in part.
 func (p *printer) stepRows(r *result.Result, hint string) (omitted []result.StepRow) {
 	rows := r.StepRows
 	if len(rows) == 0 {
@@ -82,8 +83,9 @@ func (p *printer) stepRows(r *result.Result, hint string) (omitted []result.Step
 	return omitted
 }
 
-// repeatsRows reports whether a note only sums up rows that the table has shown. If no row has the note's
-// subject, it can be about any of them.
+// repeatsRows reports whether a note only repeats rows that the table of steps has shown, so that it can be
+// dropped. omitted has the rows that were not shown in full. A note's rows are those with its subject. If there are
+// none, the note may be about any row, so it is dropped only if the whole table was shown.
 func repeatsRows(note result.Warning, r *result.Result, omitted []result.StepRow) bool {
 	if !note.InRows || len(r.StepRows) == 0 {
 		return false
@@ -95,8 +97,9 @@ func repeatsRows(note result.Warning, r *result.Result, omitted []result.StepRow
 	return !slices.ContainsFunc(omitted, summedUp)
 }
 
-// rowsAround returns the range of rows that a shortened table shows. It takes two earlier rows for each
-// later one, because the cause of a failure comes before it.
+// rowsAround returns the range of rows that a shortened table shows. It takes two earlier rows for each later one,
+// because the cause of a failure comes before the failure. failure is the index of the row to start from, and room
+// is the number of lines available.
 func (p *printer) rowsAround(cells []stepCells, failure, room int) (from, to int) {
 	from, to = failure, failure+1
 	for to-from < len(cells) {
@@ -162,8 +165,9 @@ func lagBracket(before, after int) string {
 	return "│ "
 }
 
-// stepLines lays out rows below a heading. A wide column of actions wraps the results, and a narrow one
-// moves the results of long actions to the next line. It chooses the widest of those that need the fewest lines.
+// stepLines lays out the rows below a heading, and chooses the width of the column of actions. If that column is
+// wide, the results have to wrap. If it is narrow, the results of a long action start on the next line. stepLines
+// tries several widths, and prefers the widest of those that need the fewest lines.
 func (p *printer) stepLines(rows []stepCells) (lines []string) {
 	rows = append([]stepCells{{at: "at", action: "step", results: []string{"result"}}}, rows...)
 	width := cmp.Or(p.Width, stepsWidth)
@@ -177,7 +181,7 @@ func (p *printer) stepLines(rows []stepCells) (lines []string) {
 	for _, actionWidth := range slices.Compact(actionWidths) {
 		aligned := alignSteps(rows, actionWidth, width)
 		fits := overflowing(aligned, width) <= overflowing(lines, width)
-		// Beyond 45% of the width, the results get so narrow that the column has to save a line.
+		// Beyond 45% of the width, the results get so narrow that a wider column is chosen only if it saves a line.
 		asGood := len(aligned) == len(lines) && actionWidth <= width*9/20
 		if lines == nil || (fits && (len(aligned) < len(lines) || asGood)) {
 			lines = aligned
@@ -212,8 +216,8 @@ func alignSteps(rows []stepCells, actionWidth, width int) (lines []string) {
 	return lines
 }
 
-// lines returns the action, with the results from a column on. If the action reaches into that column,
-// the results start on the next line.
+// lines returns the text lines of a row: the action, and the results indented by column characters. If the action
+// reaches that far, the results start on the next line.
 func (c *stepCells) lines(column, width int) (lines []string) {
 	bracket := c.bracket
 	for _, line := range columns.Wrap(c.action, width-columns.Width(c.bracketBelow+"  ")) {

@@ -49,11 +49,12 @@ func (p *printer) describedBelow(rows [][]string, column int) {
 	}
 }
 
-// describedAbove writes a table whose descriptions get the room that the other columns leave. A longer
-// one runs over those, on as many lines as it needs, and the rest of its row follows on the next line.
+// describedAbove writes a table whose descriptions get the room that the other columns leave. A description that is
+// longer extends across the columns to its right, on as many lines as it needs. The cells of those columns then
+// follow on the next line.
 func (p *printer) describedAbove(rows [][]string, column int) {
 	room, start := p.spare(withoutColumn(rows, column))-columns.Gap, startOf(rows, column)
-	if columns.Width(rows[0][column]) > room { // Without its heading, the column is left out.
+	if columns.Width(rows[0][column]) > room { // If not even its heading fits, the column is left out.
 		room = -1
 	}
 	above := make([]string, len(rows))

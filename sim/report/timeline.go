@@ -19,7 +19,8 @@ import (
 // timeline sums the loads of a period in one row, unless the report is verbose.
 const maxTimelineRows = 72
 
-// shownPeriods returns the periods of a run as reports for people show them.
+// shownPeriods returns the periods into which a report divides a run's timeline: ShownPeriods if the result has
+// them, and otherwise Periods.
 func shownPeriods(r *result.Result) []result.Period {
 	switch {
 	case r.Timeline == nil:
@@ -48,7 +49,7 @@ func boundary(periods []result.Period, i int) string {
 	for at(i) >= 1000*unit && unit < time.Second {
 		unit *= 10
 	}
-	if at(i).Round(time.Second) >= time.Minute { // Minutes take the place of a digit.
+	if at(i).Round(time.Second) >= time.Minute { // A time such as 1m5s is long enough without a fraction.
 		unit = time.Second
 	}
 	for _, neighbor := range []int{i - 1, i + 1} {
@@ -59,7 +60,7 @@ func boundary(periods []result.Period, i int) string {
 	return scenario.Duration(at(i).Round(unit)).String()
 }
 
-// timelineRow has the searches that one load, or all, sent in a period.
+// timelineRow has the searches that one load, or all loads together, sent in a period.
 type timelineRow struct {
 	period   int
 	load     string
@@ -156,8 +157,9 @@ func (p *printer) timelineRows(r *result.Result) (rows []timelineRow) {
 	return rows
 }
 
-// timelineCells returns the cells of the timeline table, beginning with its headings. The description of
-// each period ends with those of the given causes that it has, and says if it has no searches.
+// timelineCells returns the cells of the timeline table, beginning with its headings. If a period has 429s or
+// errors with any of the given causes, their counts are appended to its description. A period without searches gets
+// a remark that says so.
 func timelineCells(periods []result.Period, rows []timelineRow, shown searchColumns, causes []outcome.Metric) [][]string {
 	cells := [][]string{slices.Concat([]string{"period", "changes", "load"}, shown.headings())}
 	for i, row := range rows {

@@ -10,8 +10,9 @@ import (
 
 // unknownMetrics returns the names of the metrics that a result of release 0.4 or earlier may lack.
 //
-// Such a result names no release, and leaves out a count of 0 just like one that was not kept. A count
-// is therefore known only if it is there, or if the result has something else that came with it.
+// Such a result does not say which release wrote it. It also omits counts of 0, so a missing count may be 0, or may
+// not have been kept by that release. A count is therefore known only if it is present, or if the result has a
+// count or an invariant that is at least as new.
 func unknownMetrics(r *result.Result) (names []string) {
 	add := func(metrics ...outcome.Metric) {
 		for _, m := range metrics {
@@ -24,7 +25,8 @@ func unknownMetrics(r *result.Result) (names []string) {
 	m, s := &outcome.Metrics, r.Searches
 	counts := outcome.Of(s)
 
-	// The counts are listed from the newest to the oldest, so each implies the following ones.
+	// The counts are listed from the newest to the oldest. A release that kept one of them also kept the older
+	// counts.
 	hasErrorCauses := s.ErrorCauses != result.ErrorCauses{} || s.SlowestErrorMS > 0
 	hasCauses := s.Causes != result.Causes{}
 	hasRetries := hasErrorCauses || hasCauses || s.Retried429 > 0 || checked(scenario.MultiSearchOnce)

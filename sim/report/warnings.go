@@ -23,7 +23,9 @@ func (p *part) warningsOf() []*recurring {
 	return mergeRuns(p.results, func(r *result.Result) []result.Warning { return r.Warnings })
 }
 
-// keyOf identifies a warning or note across runs. A note with the counts of one run stays apart.
+// keyOf returns the key by which a warning or note is recognized in other runs. If it has a subject, its message is
+// not part of the key, because the details vary with the seed. A PerRun note keeps its message, so that notes with
+// different counts are not merged.
 func keyOf(w result.Warning) result.Warning {
 	if w.Subject != "" && !w.PerRun {
 		w.Message = ""
@@ -104,7 +106,7 @@ func withoutPerRunNotes(results []*result.Result) []*result.Result {
 	return withoutNotes(results, func(note result.Warning) bool { return note.PerRun })
 }
 
-// withoutNotes returns the results without the notes that match. It does not modify them.
+// withoutNotes returns the results without the notes that match. It copies the results that it has to change.
 func withoutNotes(results []*result.Result, matches func(result.Warning) bool) []*result.Result {
 	results = slices.Clone(results)
 	for i, r := range results {
