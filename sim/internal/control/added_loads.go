@@ -9,7 +9,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/load"
 )
 
-// maxAddedLoads bounds the loads of clients. A browser has six connections, and each of its loads takes one.
+// maxAddedLoads is how many loads the clients of the control API may run at once. A browser opens at most six
+// connections to a server, and each load that it runs occupies one.
 const maxAddedLoads = 4
 
 // addedLoads lists the loads that clients of the control API are running. Unlike the loads of a scenario, they
@@ -25,8 +26,8 @@ type addedLoad struct {
 	tally *load.Tally
 }
 
-// add returns the name of a new load. It never uses a name twice, nor one of the scenario's, because the
-// history subtracts the earlier totals of the same name.
+// add registers a load under a new name, such as "ctl-1". It never uses a name twice, nor the name of a load in
+// ofScenario. The history subtracts the earlier totals of the same name, so a reused name would give wrong counts.
 func (a *addedLoads) add(tally *load.Tally, ofScenario []Totals) (name string, err error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -61,8 +62,8 @@ func hasLoad(loads []Totals, name string) bool {
 	return slices.ContainsFunc(loads, func(t Totals) bool { return t.Name == name })
 }
 
-// AddLoad names a load, and shows it in the status, the history and the log until end is called. It fails if too
-// many loads are running. Like [ShowSlots], it is no method, so that it stays out of the public API.
+// AddLoad gives a load a name, and shows it in the status, the history and the log until end is called. It fails if
+// too many loads are running. It is not a method, because the public API exposes the methods of a Controller.
 func AddLoad(c *Controller, description string, tally *load.Tally) (name string, end func(), err error) {
 	name, err = c.added.add(tally, (*c.loads.Load())())
 	if err != nil {
@@ -73,7 +74,8 @@ func AddLoad(c *Controller, description string, tally *load.Tally) (name string,
 	c.logf("%s", started)
 
 	return name, func() {
-		// The load leaves the status first. Otherwise a sample could meet it after its final totals, and count it anew.
+		// Remove the load from the status before recording its final totals. Otherwise a later sample could still
+		// find the load in the status, and count all its searches again.
 		c.added.remove(name)
 		final := TotalsOf(name, tally)
 		c.history.endLoad(final)
@@ -86,7 +88,8 @@ func LoadStarted(name, description string) string {
 	return fmt.Sprintf("load %q started: %s", name, description)
 }
 
-// SharedSlots returns the slots that all loads share. Without a scenario's loads, the first call creates count of them.
+// SharedSlots returns the semaphore that bounds the requests in flight of all loads together; see [ShowSlots]. If
+// no scenario has supplied one, the first call creates it with the capacity count.
 func SharedSlots(c *Controller, count int) chan struct{} {
 	c.slots.CompareAndSwap(nil, new(make(chan struct{}, count)))
 	return *c.slots.Load()

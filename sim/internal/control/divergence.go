@@ -29,8 +29,9 @@ func (d *Digester) of(state *cluster.State) (stateDigest, encoding string) {
 	return last.digest, last.encoding
 }
 
-// describeDivergence returns "" unless two nodes with the same encoding have different states under
-// one version. It then lists all such nodes, each with its digest, so that the odd one shows.
+// describeDivergence returns "" unless two nodes have different cluster states under the same version. It then
+// lists every node at that version with its digest, so that the reader can see which node differs. Nodes are
+// compared only if their builds encode states alike; see [statedigest.Encoding].
 func (s *Status) describeDivergence() string {
 	type cohort struct {
 		version  uint64

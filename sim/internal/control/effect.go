@@ -10,8 +10,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// snapshot has what a command can change. Comparing two of them tells what the command did, which its
-// request does not: "leader" may be any node, and a kill also ends that node's pause and holds.
+// snapshot has what a command can change. Comparing the snapshots from before and after a command tells what the
+// command did. The request alone does not tell that: "leader" may be any node, and a kill also ends that node's
+// pause and holds.
 type snapshot struct {
 	lives  []*life // by the index of the member
 	faults []*Fault
@@ -25,8 +26,9 @@ func (c *Controller) snapshot() snapshot {
 	return s
 }
 
-// effectsSince describes what a command has changed. It must run in the command's turn. d is the time
-// after which the command ends by itself, or 0.
+// effectsSince describes what a command has changed. It must run in the same job as the command (see
+// [Controller.inTurn]), so that no other change comes in between. d is the time after which the command ends by
+// itself, or 0.
 func (c *Controller) effectsSince(before snapshot, d scenario.Duration, target Target) []string {
 	now := c.snapshot()
 	effects := c.effectsOnNodes(before, now, d, target)

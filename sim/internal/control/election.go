@@ -6,15 +6,16 @@ import (
 	"time"
 )
 
-// LongElection is well above the time that an election takes. An election is overdue if enough voters have run
-// for this long without a leader. Waiting may then be in vain, since they can disagree on who may vote.
+// LongElection is well above the time that an election takes. An election is overdue if enough voters have run for
+// this long without a leader. Waiting may then be in vain, since the voters can disagree on who may vote.
 const LongElection = 10 * time.Second
 
 // NoLeaderSteps points to the manual's steps for a cluster that elects no leader.
 const NoLeaderSteps = "see docs/troubleshooting.md#no-leader for the steps"
 
-// maxStatusGap is the longest time between two statuses that count as showing the same election. It allows for
-// a status that waits for an unresponsive node. During a longer gap, the cluster may have had a leader.
+// maxStatusGap is the longest time between two statuses without a leader for which both count as one election.
+// During a longer gap, the cluster may have had a leader, so the timer starts again. The value allows for a status
+// that is delayed by an unresponsive node.
 const maxStatusGap = 2 * reportTimeout
 
 // electionTimer measures how long an election has lasted, which a single status does not show. It is safe for

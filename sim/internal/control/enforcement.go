@@ -9,8 +9,8 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// whyIgnored returns [Group.NotEnforced] for a group that has a limit. A stored limit can be invalid, or
-// apply to nobody, after a restart with other flags.
+// whyIgnored returns [Group.NotEnforced] for a group that has a limit. After a restart with other flags, a stored
+// limit can be invalid under the new profile, or apply to no search because of --no-principals.
 func (a Agent) whyIgnored(g *cluster.Group) string {
 	switches := &a.Node.Throttle().Switches
 	if faults := g.Faults(switches.DimensionKey); len(faults) > 0 {

@@ -70,11 +70,11 @@ func viewOf(r *Report, g Group) groupView {
 	return v
 }
 
-// groupViews has the view of each node that has a group, by the node's name.
+// groupViews has the views of one group, by the node's name. Nodes that lack the group are not in it.
 type groupViews map[string]groupView
 
-// groupStatuses returns the groups that any node has published, sorted by name. A deleted group comes after
-// a new one with its name.
+// groupStatuses returns the groups that any node has published, sorted by name. If a deleted group and a new group
+// have the same name, the new group comes first.
 func (s *Status) groupStatuses() (statuses []GroupStatus) {
 	views, names := map[string]groupViews{}, map[string]string{} // by group ID
 	for _, n := range s.Nodes {

@@ -9,7 +9,7 @@ import (
 	"github.com/wlmsim/wlmsim/internal/english"
 )
 
-// InjectedFailure is what a PUT /_wlmsim/throttle has left in the cluster state. It is no [Fault]: it outlasts
+// InjectedFailure is what a PUT /_wlmsim/throttle has left in the cluster state. It is not a [Fault]: it outlasts
 // heal and a restart, and the nodes do not count the searches that it fails.
 type InjectedFailure struct {
 	ID      string  `json:"id"` // differs for each PUT

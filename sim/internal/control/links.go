@@ -11,10 +11,12 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// maxLatency bounds what waits in flight. Every timeout of a node is shorter.
+// maxLatency is the longest delay of a slow link. It bounds the data that waits in flight. A longer delay would
+// show nothing new, because every timeout of a node is shorter.
 const maxLatency = scenario.Duration(time.Minute)
 
-// changeLinks is the step link: with a latency, or else with loss: 1.
+// changeLinks executes the commands slow and partition. They correspond to a scenario's link step with a latency,
+// and with loss: 1.
 func (c *Controller) changeLinks(r Request) (string, error) {
 	if r.Latency.Min < 0 || r.Latency.Max > maxLatency {
 		return "", Invalid("latency %v is out of range: at most %v", r.Latency.Max, maxLatency)

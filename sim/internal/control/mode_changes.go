@@ -12,8 +12,8 @@ import (
 // ModeChange is a change that turns limits off or on: one of the setting wlm.workload_group.mode, or of a
 // group's resiliency_mode to or from monitor.
 type ModeChange struct {
-	Version uint64 `json:"version"`        // of the first state with the new mode
-	Group   string `json:"group,omitzero"` // name; "": the cluster's setting
+	Version uint64 `json:"version"`        // the version of the first state with the new mode
+	Group   string `json:"group,omitzero"` // the group's name, or "" for the cluster's setting
 	Mode    string `json:"mode"`
 }
 
@@ -28,7 +28,7 @@ type ModeChanges struct {
 	latest []ModeChange   // oldest first
 }
 
-// Add is for node.Config.OnCommit.
+// Add records the mode changes in a committed state. It is meant to be the node's node.Config.OnCommit.
 func (m *ModeChanges) Add(next *cluster.State) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -87,7 +87,7 @@ func (n *narrator) logModes(newest *Report, after uint64) {
 			continue
 		}
 		n.logAndMark(change.describe(n.nodeSwitches))
-		for _, note := range NotEnforced(newest) { // It would repeat what the change has said.
+		for _, note := range NotEnforced(newest) { // This note would repeat the change, so mark it as logged.
 			n.loggedNotes[note] = true
 		}
 	}

@@ -53,7 +53,8 @@ func Narrate(ctx context.Context, n *node.Node, join []string, log func(string))
 		}
 		leader = now
 
-		// A node that is cut off gives up all others, but the cluster has not removed them.
+		// Log the members only while this node sees the leader alive. A partitioned node considers all others dead,
+		// although the cluster has not removed them.
 		if membership := membershipOf(n); membership[leader] {
 			if last == nil { // others may have joined before the first poll
 				log("the members are " + membership.String())
@@ -61,7 +62,7 @@ func Narrate(ctx context.Context, n *node.Node, join []string, log func(string))
 				membership.dropUnmet(last)
 			}
 			view := "the cluster"
-			if leader != n.Name() { // A follower can give up a member that the leader keeps.
+			if leader != n.Name() { // A follower can consider a member dead although the leader does not.
 				view = n.Name() + "'s view of the cluster"
 			}
 			for _, change := range membership.changesOfView(view, last) {
@@ -77,7 +78,7 @@ type startup struct {
 	name, leader string
 	join, voters []string
 	members      []gossip.Member // including the node itself
-	state        *cluster.State  // the one that it has published
+	state        *cluster.State  // the cluster state that the node has published
 	holds        []probe.Step    // the steps at which a fault holds it
 }
 
@@ -101,7 +102,8 @@ func (s startup) waitsFor() string {
 			reached = append(reached, m.Name)
 		}
 	}
-	// Any other name than localhost may come to stand for other nodes too, since it is resolved at each attempt.
+	// Leave out the node's own address. Of the host names, only localhost is recognized as its own: any other name
+	// is resolved again at each attempt, and may later resolve to other nodes too.
 	others := slices.DeleteFunc(slices.Clone(s.join), func(seed string) bool {
 		return strings.Replace(seed, "localhost:", "127.0.0.1:", 1) == self.Address
 	})

@@ -20,7 +20,8 @@ type outdatedSubject struct {
 	logged outdatedLines // the zero value until the first line
 }
 
-// outdatedLines are the line that says which nodes are outdated, and the one for when none is any more.
+// outdatedLines has the two log lines about one subject. during says which nodes are outdated, and after says that
+// all nodes have caught up.
 type outdatedLines struct{ during, after string }
 
 // update returns the lines that are due, given the subjects on which nodes are outdated now.

@@ -10,11 +10,11 @@ import (
 // pause is what the controller keeps of a paused member, which cannot respond.
 type pause struct {
 	resume func()
-	report *Report // the last one before the pause
-	calls  []Call  // to be made when it ends; only jobs use them
+	report *Report // the member's last report before the pause
+	calls  []Call  // the calls to make when the pause ends; only jobs access them
 }
 
-// pauseNodes is the step pause.
+// pauseNodes executes the command pause, which corresponds to a scenario's pause step.
 func (c *Controller) pauseNodes(r Request) (string, error) {
 	members, err := c.resolve(r.Node)
 	if err != nil {
@@ -56,8 +56,8 @@ func (c *Controller) pauseMember(m *member) error {
 	return nil
 }
 
-// resumeMember ends the pause of a member, if it has one, and makes the calls that it has missed.
-// A member that is being killed must not run again.
+// resumeMember ends the pause of a member, if it has one, and makes the calls that it has missed. If the member is
+// already marked as down, it is about to be killed, so it is not resumed.
 func (c *Controller) resumeMember(m *member) {
 	p := m.paused.Swap(nil)
 	if p == nil || m.life.Load().state != Running {

@@ -5,11 +5,12 @@ import (
 	"slices"
 )
 
-// checkPausedLeader moves a paused leader that has lost the cluster from Leader to PausedLeader. Its own
-// report is from before the pause, and so claims the lead for as long as the pause lasts.
+// checkPausedLeader moves the name of a paused leader from s.Leader to s.PausedLeader if no running node follows it
+// any more, or if there is no quorum without it. This correction is needed because the leader's own report is from
+// before the pause, and so claims the lead for as long as the pause lasts.
 //
-// Followers can take half a minute to give up a leader, so the lack of a quorum counts at once. The only voter
-// of a cluster is a quorum by itself.
+// Followers can take half a minute to notice that the leader is gone, so a missing quorum is enough, even if they
+// still follow it. That rule does not apply to a cluster with a single voter, which is a quorum by itself.
 func (s *Status) checkPausedLeader() {
 	if leader := s.Node(s.Leader); leader == nil || leader.State != Paused {
 		return
@@ -23,6 +24,6 @@ func (s *Status) checkPausedLeader() {
 	}
 }
 
-// ResolveLeader returns the node that the word "leader" names in a command, or "". A paused leader keeps that
-// name until another node is elected. It is no method, because package simtest exports Status.
+// ResolveLeader returns the node that the word "leader" names in a command, or "". A paused leader keeps that name
+// until another node is elected. It is not a method, because package simtest exports Status.
 func ResolveLeader(s *Status) string { return cmp.Or(s.Leader, s.PausedLeader) }

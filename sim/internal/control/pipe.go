@@ -15,8 +15,8 @@ const linePrefix = "control "
 type reply struct {
 	Report *Report
 	Error  string
-	Leave  bool `json:",omitzero"` // that of the call
-	// WaitsFor carries Report.waitsFor, which is no part of a report's JSON.
+	Leave  bool `json:",omitzero"` // copied from the call, so that the reply reaches the right caller
+	// WaitsFor carries Report.waitsFor, which is not part of a report's JSON.
 	WaitsFor string `json:",omitzero"`
 }
 
@@ -28,8 +28,9 @@ func writeLine(w io.Writer, v any) error {
 	return err
 }
 
-// ServeLine executes the call in a line and writes the reply. It reports whether the line is a call.
-// A leave goes on in the background until it or ctx ends, since it may need a later call to end a partition.
+// ServeLine executes the call in a line and writes the reply. It reports whether the line is a call. A call to
+// leave the cluster runs in the background until it is done or ctx ends. It may be waiting for the end of a
+// partition, which only a later call can bring.
 func (a Agent) ServeLine(ctx context.Context, line []byte, out io.Writer) bool {
 	text, isCall := bytes.CutPrefix(line, []byte(linePrefix))
 	if !isCall {
@@ -57,13 +58,16 @@ func (a Agent) serve(ctx context.Context, call Call, out io.Writer) {
 
 // Pipe calls the agent of another process, through its standard streams.
 type Pipe struct {
-	input   io.Writer
-	ended   <-chan struct{}
-	pending chan chan reply // the one call in progress, also after its caller gave up
-	leaving chan chan reply // the same for a leave, which other calls overtake
+	input io.Writer
+	ended <-chan struct{}
+	// pending holds the reply channel of the one call in progress, even after its caller has stopped waiting.
+	pending chan chan reply
+	// leaving is like pending, for a call to leave the cluster. That can take long, so other calls do not wait for
+	// it.
+	leaving chan chan reply
 }
 
-// NewPipe returns the pipe to a process. ended is closed when that has ended.
+// NewPipe returns the pipe to a process. ended is closed when the process has ended.
 func NewPipe(input io.Writer, ended <-chan struct{}) *Pipe {
 	return &Pipe{input, ended, make(chan chan reply, 1), make(chan chan reply, 1)}
 }

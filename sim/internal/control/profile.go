@@ -18,8 +18,9 @@ func (c *Controller) ShowProfile(switches wlm.Switches) {
 	c.profile, c.switches = nearestProfile(switches)
 }
 
-// ProfileName returns the name of the profile that has some switches. If there is none, it returns the
-// nearest one with a checksum of the differences, whose list would not fit into gossip's metadata.
+// ProfileName returns the name of the profile that has exactly these switches. If there is none, it returns the
+// name of the nearest profile, followed by a checksum of the differences. A list of the differences would not fit
+// into gossip's metadata.
 func ProfileName(switches wlm.Switches) string {
 	profile, changed := nearestProfile(switches)
 	if len(changed) == 0 {
@@ -52,8 +53,8 @@ func changedSwitches(profile string, switches wlm.Switches) map[string]string {
 	return changed
 }
 
-// ProfileText returns a line that ends like "profile reviewed, with acquire=rollback", or "" for the status
-// of an earlier release. It is no method, because package simtest exports Status.
+// ProfileText returns a line that ends like "profile reviewed, with acquire=rollback", or "" for the status of an
+// earlier release. It is not a method, because package simtest exports Status.
 func ProfileText(s *Status) string {
 	if s.Profile == "" {
 		return ""

@@ -16,9 +16,10 @@ type voters struct {
 	version uint64
 }
 
-// newestVoters returns the voters of the leader, or else of the most recent state seen so far.
-// A node that has restarted without a leader may have missed changes, so it counts last.
-// The voters can change while the state version stays the same.
+// newestVoters returns the voters that the leader reports, or else those that came with the newest state version so
+// far. A node that is not ready is believed only if nothing else is known, since it may have missed changes while
+// it was down. A report with the same version replaces the known voters too, because the voters can change without
+// a new version.
 func (c *Controller) newestVoters(s *Status) []string {
 	known := *c.voters.Load()
 	for _, n := range s.Nodes {
@@ -30,8 +31,9 @@ func (c *Controller) newestVoters(s *Status) []string {
 		known.names = slices.Sorted(maps.Keys(leader.Voters))
 	}
 
-	// The only remaining voter may have missed the removal of the other, which the rest of the cluster has
-	// stored. It then still needs that vote.
+	// Suppose that one of two voters was removed, and the other has missed that change, although the rest of the
+	// cluster has stored it. The remaining voter then still needs both votes to be elected, so report its
+	// configuration.
 	if s.Leader == "" && len(known.names) == 1 {
 		if last := s.Node(known.names[0]); last != nil && last.Report != nil && len(last.Voters) > 1 {
 			known.names = slices.Sorted(maps.Keys(last.Voters))
@@ -41,7 +43,8 @@ func (c *Controller) newestVoters(s *Status) []string {
 	return append([]string{}, known.names...)
 }
 
-// absent reports whether a voter is down. Of a node that joined from outside, only gossip knows.
+// absent reports whether a voter is down. A voter that wlmsim up did not start sends no reports, so it counts as
+// down unless some reporting node sees it alive.
 func (s *Status) absent(voter string) bool {
 	if n := s.Node(voter); n != nil {
 		return n.Report == nil && n.State != Unresponsive
@@ -51,8 +54,8 @@ func (s *Status) absent(voter string) bool {
 
 func (s *Status) majority() int { return len(s.Voters)/2 + 1 }
 
-// tooManyVotersDown reports whether no leader can be elected until a member is started. Voters that
-// joined from outside count as up, because a node that has just started may not have met them yet.
+// tooManyVotersDown reports whether no leader can be elected until a member is started. Voters that wlmsim up did
+// not start count as up, because a node that has just started may not have met them yet.
 func (s *Status) tooManyVotersDown() bool {
 	down := slices.DeleteFunc(slices.Clone(s.AbsentVoters), func(v string) bool { return s.Node(v) == nil })
 	return len(down) > 0 && len(s.Voters)-len(down) < s.majority()

@@ -6,22 +6,23 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// Searches counts searches by the response that their client got. Each is in one field of the first block.
-// It is a view of [outcome.Counts], whose fields the control API has fixed.
+// Searches counts searches by the response that their client got. Each search is counted in exactly one of the
+// fields from Served to InFlight. It has the same information as [outcome.Counts], but in the fields that the
+// control API has released, which must not change.
 type Searches struct {
 	Served    uint64 `json:"served"`             // by all shards
 	Partial   uint64 `json:"partial"`            // status 200, but some shards failed
 	Throttled uint64 `json:"throttled"`          // by a concurrency limit
 	Rejected  uint64 `json:"rejected"`           // any other 429: a full pool or a resource limit
 	Failed    uint64 `json:"failed"`             // any other error; on a node also those that were cancelled
-	GaveUp    uint64 `json:"gave_up,omitzero"`   // only the clients of a load know that
+	GaveUp    uint64 `json:"gave_up,omitzero"`   // abandoned by the client; counted only for loads
 	InFlight  uint64 `json:"in_flight,omitzero"` // sent and not ended; in a sample, at its end
 
 	Causes      result.Causes      `json:"causes,omitzero"`       // of the throttled and rejected searches
 	ErrorCauses result.ErrorCauses `json:"error_causes,omitzero"` // of the failed searches
 
 	TimedOut        uint64 `json:"timed_out,omitzero"`         // served or partial, with timed_out: true
-	PartialTimedOut uint64 `json:"partial_timed_out,omitzero"` // those of them that are partial
+	PartialTimedOut uint64 `json:"partial_timed_out,omitzero"` // the timed-out searches that are partial
 }
 
 func searchesOf(c outcome.Counts) Searches {
@@ -35,7 +36,7 @@ func searchesOf(c outcome.Counts) Searches {
 	}
 }
 
-// CountsOf returns the counts behind a view. It is no method, because package simtest exports Searches.
+// CountsOf converts s to [outcome.Counts]. It is not a method, because package simtest exports Searches.
 func CountsOf(s Searches) outcome.Counts {
 	c := outcome.With429s(int(s.Throttled), int(s.Rejected), s.Causes)
 	c.SetServed(int(s.Served+s.Partial), int(s.Partial), int(s.TimedOut), int(s.PartialTimedOut))
@@ -61,7 +62,7 @@ type Totals struct {
 	Latency Histogram `json:"latency_ms"` // of served and partial searches
 }
 
-// TotalsOf returns the counts of a tally that is CountOnly.
+// TotalsOf returns the current counts of a tally, which must have CountOnly set.
 func TotalsOf(name string, t *load.Tally) Totals {
 	counts, latency := load.Snapshot(t)
 	return Totals{name, searchesOf(counts), latency}

@@ -10,21 +10,22 @@ import (
 	"github.com/wlmsim/wlmsim/sim/node"
 )
 
-// Verdict says that fast failure detection has taken a node for dead, or deposed it as the leader.
+// Verdict says that fast failure detection has declared a node dead, or deposed it as the leader.
 type Verdict struct {
 	Node    string `json:"node"`
 	Deposed bool   `json:"deposed,omitzero"`
 	At      int64  `json:"at"` // in Unix milliseconds
 }
 
-// Verdicts keeps the latest verdict of each kind that one node has reached on each node. The zero
-// value is ready to use, and it is safe for concurrent use.
+// Verdicts keeps the verdicts that one node has reached. For each node that they are about, it keeps the latest
+// declaration of death and the latest deposition. The zero value is ready to use, and it is safe for concurrent
+// use.
 type Verdicts struct {
 	mu     sync.Mutex
 	latest []Verdict // oldest first
 }
 
-// Add is for [node.Config.OnVerdict].
+// Add records a verdict. It is meant to be the node's [node.Config.OnVerdict].
 func (v *Verdicts) Add(verdict node.Verdict) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -39,8 +40,8 @@ func (v *Verdicts) list() []Verdict {
 	return slices.Clone(v.latest)
 }
 
-// describeVerdicts returns "" unless fast failure detection has decided against running nodes
-// within the time that the history covers. It then lists the latest verdict on each.
+// describeVerdicts returns "" unless fast failure detection has declared a running node dead, or deposed it, within
+// the time that the history covers. It then lists the latest such verdicts for each node.
 func (c *Controller) describeVerdicts(s *Status) string {
 	var texts []string
 	for _, m := range running(c.members) {
@@ -59,8 +60,9 @@ func (c *Controller) describeVerdicts(s *Status) string {
 		"; OpenSearch waits about 33 s; to match it, use wlmsim up --failure-detection opensearch"
 }
 
-// majorityRunsSince reports whether a majority of the voters has been running since a time in Unix
-// milliseconds. A leader whose voters were killed steps down at once with any failure detection.
+// majorityRunsSince reports whether a majority of the voters has been running since a time in Unix milliseconds. If
+// not, fast failure detection is not to blame for a deposed leader: a leader whose voters were killed steps down at
+// once with any failure detection.
 func (c *Controller) majorityRunsSince(s *Status, since int64) bool {
 	voters := slices.DeleteFunc(slices.Clone(s.Voters), s.absent)
 	for _, m := range c.members {
@@ -71,7 +73,8 @@ func (c *Controller) majorityRunsSince(s *Status, since int64) bool {
 	return len(voters) >= s.majority()
 }
 
-// latestVerdict returns which node has last reached a kind of verdict on another, and when.
+// latestVerdict returns which node has most recently declared the node on dead, and when. If deposed is set, it
+// looks for that node's deposition as the leader instead. by is "" if there is no such verdict.
 func (s *Status) latestVerdict(on string, deposed bool) (by string, at int64) {
 	for _, n := range s.Nodes {
 		if n.Report == nil {
