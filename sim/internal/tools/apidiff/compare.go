@@ -43,9 +43,10 @@ func compare(released []fact, current api) (broken []string, added []fact) {
 	return broken, slices.DeleteFunc(slices.Clone(current.facts), func(f fact) bool { return kept[f] })
 }
 
-// splitReady returns the facts to check next, and the others. Declarations come first, and among
-// them those of types, so that a changed use of a type is reported there and not at the type. Any other
-// fact waits until the types in its key are bound, unless nothing is left that could bind them.
+// splitReady returns the facts to check next, and the others. The declarations of types come first, then the other
+// declarations. A type's name is thus bound (see [comparison]) by its own declaration, and a function that now uses
+// another type is reported as the change, instead of the type. Any other fact waits until the types in its key are
+// bound, unless nothing is left that could bind them.
 func (c comparison) splitReady(pending []fact) (ready, waiting []fact) {
 	definesType := func(f fact) bool { return f.kind == kindType && slices.Contains(tokens(f.value), f.subject) }
 	hasBoundKey := func(f fact) bool { return c.isBound(f.subject) && c.isBound(f.member) }
@@ -81,7 +82,8 @@ var token = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|[\pL\d_][\pL\d_/.~-]*|.`)
 
 func tokens(value string) []string { return token.FindAllString(value, -1) }
 
-// sameValue reports whether two values are equal but for the names of types, and binds those in was.
+// sameValue reports whether two values are equal except for renamed types. As a side effect, it binds each type in
+// was that is not bound yet to the type at the same place in is.
 func (c comparison) sameValue(was, is string) bool {
 	return slices.EqualFunc(tokens(was), tokens(is), c.sameToken)
 }

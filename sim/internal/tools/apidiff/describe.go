@@ -8,7 +8,7 @@ import (
 
 // The subject of these kinds of facts is an exported name, and the value its type.
 const (
-	kindConst = "const" // The value also has that of the constant.
+	kindConst = "const" // The type is followed by the constant's value.
 	kindVar   = "var"
 	kindFunc  = "func"
 	kindType  = "type" // The value is the target of an alias, and otherwise the subject itself.
@@ -27,12 +27,14 @@ const (
 	// A sealed interface, which has an unexported method, lacks this fact and may grow.
 	kindImplementedBy = "implemented-by"
 
-	// The member is a sealed interface. For other interfaces, the facts about methods say as much.
+	// These say that the subject implements a sealed interface, which is the member. Other interfaces need no such
+	// fact, because the facts about the subject's methods already cover them.
 	kindImplements        = "implements"
 	kindPointerImplements = "pointer-implements"
 )
 
-// strongerKind gives the kind of fact that offers all that another does, and so may replace it.
+// strongerKind maps a kind of fact to a kind that may replace it without breaking a program. For example, a method
+// with a pointer receiver may become one with a value receiver.
 var strongerKind = map[string]string{
 	kindFunc:              kindVar,
 	kindPromotedField:     kindField,

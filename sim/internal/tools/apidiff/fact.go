@@ -34,7 +34,8 @@ func readFacts(file string) (facts []fact, err error) {
 	if err != nil {
 		return nil, err
 	}
-	// An empty file has one empty line, and so is an error instead of an API that everything fits.
+	// An empty file is split into one empty line, which is an error. That is intended: without facts, every API
+	// would pass as compatible.
 	for i, line := range strings.Split(strings.TrimSpace(string(text)), "\n") {
 		parts := factLine.FindStringSubmatch(strings.TrimSpace(line))
 		if parts == nil {

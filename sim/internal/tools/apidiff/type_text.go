@@ -53,7 +53,9 @@ func (d *describer) namedText(t *types.Named) string {
 	}
 	var args []string
 	for i := range t.TypeParams().Len() {
-		if t.TypeArgs().Len() == 0 { // This is the declaration, which an alias would instantiate.
+		// A generic type's own declaration has no type arguments, so write its parameters, as an alias for it
+		// would.
+		if t.TypeArgs().Len() == 0 {
 			args = append(args, d.text(t.TypeParams().At(i)))
 		} else {
 			args = append(args, d.text(t.TypeArgs().At(i)))

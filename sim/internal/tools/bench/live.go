@@ -42,7 +42,8 @@ func measureLive(binary string) (cost, error) {
 	return measureServer(upCommand(binary), &createIndex, searchAll)
 }
 
-// measureCeiling records the binary's response to a search, and measures a server that only returns it.
+// measureCeiling records the binary's response to a search, and measures a bare net/http server that only returns
+// that response. The result is an upper bound for the speed of the live workload.
 func measureCeiling(binary string) (cost, error) {
 	var body []byte
 	_, err := measureServer(upCommand(binary), &createIndex, func(nodes []liveNode) error {

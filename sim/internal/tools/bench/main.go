@@ -38,7 +38,8 @@ type cost struct {
 	memory    float64 // the peak resident memory in MB, or NaN if unknown
 }
 
-// compare prints two rows for each workload. One that fails gets an error instead.
+// compare prints two rows for each workload. A workload that fails gets no rows, and its error is returned at the
+// end.
 func compare(out io.Writer, all []workload, binaries [2]string, rounds int) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(table, "median (range) of %d rounds\t\tseconds\tCPU seconds\tpeak MB\tper second\tspeedup\n", rounds)

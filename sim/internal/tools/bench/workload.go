@@ -17,7 +17,8 @@ type workload struct {
 	measure func(binary string) (cost, error)
 }
 
-// workloads has nodes, steps and users at several sizes: the rate of linear code stays the same.
+// workloads returns all workloads. Those with many nodes, steps or users come in several sizes, which reveals code
+// that is worse than linear: its rate per second falls as the size grows.
 func workloads() []workload {
 	return []workload{
 		idleCluster(15), idleCluster(50), idleCluster(150),
@@ -38,7 +39,8 @@ load: {l: {user: u, rate: 100/s, for: 1m}}
 expect: [load.l.served > 5700]
 `
 
-// lostReleases shows bookkeeping that visits all of an owner's permits for each lost message.
+// lostReleases loses many releases of shared permits in a partition. It becomes slow if any bookkeeping visits all
+// of an owner's permits for each lost message.
 const lostReleases = `
 cluster: {managers: 1, data: 2, coordinators: 1, workers: 3000, indices: {logs: {shards: 1, replicas: 1}}}
 groups: {g: {shared_limit: 3000}}
@@ -46,9 +48,9 @@ load: {web: {group: g, via: c1, rate: 500/s, takes: 4s, for: 30s}}
 steps: [{at: 6s, link: [c1, owner of g], loss: 1, for: 20s}]
 `
 
-// limitDuringLag is scenarios/lag/a-new-limit-holds-at-any-moment-of-the-lag.yaml of 0.8.0, and lagRace is its
-// scenarios/clusters/the-lag-race-of-three-nodes.yaml. They are copies, so that a change to an example neither
-// moves the figures nor breaks the baseline.
+// limitDuringLag is scenarios/lag/a-new-limit-holds-at-any-moment-of-the-lag.yaml of 0.8.0, and lagRace is
+// scenarios/clusters/the-lag-race-of-three-nodes.yaml of the same release. They are copies, so that a change to an
+// example neither changes the measurements nor uses a key that the baseline binary lacks.
 const (
 	limitDuringLag = `
 cluster: {managers: 1, data: 2}

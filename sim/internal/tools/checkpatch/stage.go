@@ -20,7 +20,7 @@ type stage struct {
 	build      []string   // runs first, unless it is nil
 	commands   [][]string // run concurrently
 	summarizes bool       // its output is worth showing even if it passes
-	advice     string     // on repeating a failure that has neither a schedule nor a seed
+	advice     string     // how to repeat a failure that has neither a schedule nor a seed
 }
 
 // result is how a command ended.
@@ -90,7 +90,8 @@ func (s stage) run(progress func(line string)) (r result) {
 // crash matches the output of a Go program that has crashed.
 var crash = regexp.MustCompile(`(?m)^(panic|fatal error): `)
 
-// hangingTest matches a test that the watchdog has ended. It lists a subtest after its parent.
+// hangingTest matches a test that the watchdog has ended. The watchdog lists a subtest after its parent, so the
+// last match is the most specific.
 var hangingTest = regexp.MustCompile(`(?m)^--- FAIL: (\S+) \(hangs\)$`)
 
 // timedOut reports whether a test binary or wlmsim has given up on a test.
@@ -122,8 +123,8 @@ func (r result) verdict() (verdict, reason string, code int) {
 // testedPackage matches the line of go test for a package in which tests have run and passed.
 var testedPackage = regexp.MustCompile(`(?m)^ok +\t\S+\t\S+$`)
 
-// ranNoTest reports whether a command's patterns have selected no test at all. One package among several may have
-// none, as when all its tests are those of the manual.
+// ranNoTest reports whether a command's patterns have selected no test at all. It is not enough that one package
+// among several ran no test, which happens if all its tests are skipped tests of the manual.
 func ranNoTest(output string) bool {
 	return strings.Contains(output, "no tests to run") && !testedPackage.MatchString(output)
 }

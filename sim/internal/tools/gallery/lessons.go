@@ -3,7 +3,7 @@ package main
 // A lesson is a run or an exploration, and what a visitor learns from its page.
 type lesson struct{ title, text, command string }
 
-// lessons are in the order of the index. A new one is a line here.
+// lessons are in the order of the index. To add a lesson, add it here.
 var lessons = []lesson{
 	{
 		"Without a limit, one user slows everyone down",

@@ -75,14 +75,15 @@ func write(wlmsim, folder string) error {
 	return os.WriteFile(filepath.Join(folder, "dark.svg"), []byte(neighbours(done[0], done[1], dark)), 0o666)
 }
 
-// head gives a page the title and the text of the lesson, and with them a link to the index.
+// head inserts the lesson's title and text into a page. The page's script shows them, together with a link to the
+// index.
 func (l lesson) head(page []byte) []byte {
 	text, _ := json.Marshal(map[string]string{"title": l.title, "text": l.text}) // strings always encode
 	script := fmt.Appendf(nil, `<script type="application/json" id="lesson">%s</script>%s<main`, text, "\n")
 	return bytes.Replace(page, []byte("<main"), script, 1)
 }
 
-// resultWithEvents is a result, and of a run its events.
+// resultWithEvents is a result and the events of its history. An exploration has no events.
 type resultWithEvents struct {
 	result *result.Result
 	events []history.Event

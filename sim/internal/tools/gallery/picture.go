@@ -14,7 +14,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// search is an attempt of a client, from its request to the answer.
+// search is one attempt of a search, from the client's request to the response. The type also holds the period of a
+// fault.
 type search struct {
 	name     string
 	from, to time.Duration
@@ -69,7 +70,7 @@ func extent(all []search) (from, to time.Duration) {
 	return from.Truncate(time.Second), to
 }
 
-const width = 480 // of a picture in the index
+const width = 480 // the width of a picture in the index
 
 // picture returns a small picture: curves of a load, bars of single searches, or the steps of a race.
 func (r resultWithEvents) picture() string {
@@ -100,8 +101,8 @@ func (d *drawing) text(x, y float64, size int, anchor, colour, text string) {
 		x, y, size, anchor, colour, html.EscapeString(text))
 }
 
-// loads draws a strip for each load: a dot for a search that was served, higher if it took
-// longer, and below the line how many were refused or failed.
+// loads draws a strip for each load. A search that was served is a dot, which is higher the longer the search took.
+// Bars below the axis show how many searches got any other status.
 func (d *drawing) loads(h resultWithEvents) {
 	const left, strip = 70, 74
 	all, faults := h.searches(), h.faults()
@@ -133,8 +134,9 @@ func (d *drawing) windows(faults []search, at func(time.Duration) float64, heigh
 
 func seconds(t time.Duration) string { return fmt.Sprintf("%.3g s", t.Seconds()) }
 
-// curve draws searches into a box: dots on a scale from 10 ms to 10 s, and below the line
-// those without an answer of 200, as bars that are deeper for more of them.
+// curve draws searches into the box at x, y with the size w, h. A served search is a dot, whose height is its
+// latency on a logarithmic scale from 10 ms to 10 s. The other searches are bars below the axis: the more of them,
+// the longer the bar, up to below pixels.
 func (d *drawing) curve(all []search, from, to time.Duration, x, y, w, h, below float64) {
 	const bin = 3.0 // pixels
 	bad := map[int]int{}
@@ -187,7 +189,7 @@ func (d *drawing) bar(from, to, y float64, status int) {
 	d.text(max(from+3, to)+6, y+16, 13, "start", colour, fmt.Sprint(status))
 }
 
-// race draws the order of steps that leads to the first outcome, with a line for each thread.
+// race draws the schedule that leads to the first outcome, with a line for each thread.
 func (d *drawing) race(h resultWithEvents) {
 	const left, right, row = 70, 40, 24
 	steps := h.result.Exploration.Outcomes[0].Steps
@@ -225,7 +227,8 @@ func (d *drawing) race(h resultWithEvents) {
 	d.text(left, float64(d.height-3), 12, "start", "soft", fmt.Sprintf("a schedule of %d steps", last))
 }
 
-// Colours of the two pictures of the README. An image in a page cannot use those of the page.
+// These are the colours of the README's light and dark chart. They replace the CSS variables, because an SVG that
+// is loaded as an image cannot use the variables of its page.
 var (
 	light = strings.NewReplacer(
 		"var(--ink)", "#1a1a1a",
@@ -243,7 +246,7 @@ var (
 		"var(--window)", "#2f2a1b")
 )
 
-// neighbours draws alice's searches without and with a limit for each user, side by side.
+// neighbours draws alice's searches without and with a per-user limit, side by side.
 func neighbours(without, with resultWithEvents, colours *strings.Replacer) string {
 	const w, h, top, left, panel, gap = 880.0, 290.0, 74.0, 42.0, 390.0, 46.0
 	d := &drawing{}

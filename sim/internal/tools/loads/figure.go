@@ -8,7 +8,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// figure is a column: a time in milliseconds or a share of the searches.
+// figure is a metric that has a column in the table: a latency in milliseconds, or a percentage of the searches.
 type figure struct {
 	unit   string
 	of     func(result.Searches) float64
@@ -26,7 +26,7 @@ var (
 	}
 )
 
-// sorted returns the figure of each run.
+// sorted returns the metric's value in each run, in ascending order.
 func (f *figure) sorted(runs []result.Searches) (values []float64) {
 	for _, s := range runs {
 		values = append(values, f.of(s))
@@ -49,13 +49,13 @@ func (f *figure) text(v float64) string {
 	return fmt.Sprintf("%.0f", v)
 }
 
-// score counts the figures that miss the goal.
+// score counts the table's cells, and those whose simulated value is out of tolerance; see [figure.misses].
 type score struct {
 	figures, missed int
 }
 
-// compare returns a chart point and a table cell: the median of the simulated runs, in bold
-// if it is neither in the range of the real ones nor near their median, and that range.
+// compare returns a chart point and a table cell such as "52 (48–55)". The cell has the median of the simulated
+// runs, and then the range of the real runs. The median is bold if it is out of tolerance; see [figure.misses].
 func (s *score) compare(f *figure, measured, simulated []result.Searches) (point, string) {
 	was := f.sorted(measured)
 	p := point{least: was[0], most: was[len(was)-1], simulated: f.sorted(simulated)[len(simulated)/2]}

@@ -142,7 +142,7 @@ func (s *setup) measure(ctx context.Context, total *score, dir string, runs int,
 	}
 	defer c.Stop()
 
-	for range 3 { // until Java has compiled what is used most
+	for range 3 { // Warm up, so that the JVM has compiled its hot code.
 		if _, err := world.Play(ctx, first.Filled(), nodes, world.Options{}); err != nil {
 			return nil, err
 		}
@@ -165,7 +165,8 @@ func (s *setup) measure(ctx context.Context, total *score, dir string, runs int,
 
 		index := f.Cluster.Indices["logs"]
 		for i := range 10 * runs {
-			// The arrivals are those of the real runs. Service times also depend on the name of the index.
+			// Reuse the seeds of the real runs, so that the searches arrive at the same times. Rename the index
+			// each time: the service times also depend on its name, so the runs of one seed still differ.
 			f.Cluster.Indices = map[string]scenario.Index{fmt.Sprint("logs", i): index}
 			r, err := queue.Run(f, uint64(i%runs))
 			if err != nil {

@@ -6,20 +6,20 @@ import (
 	"strings"
 )
 
-// point is a load on the picture: the range of the real runs, and what was simulated.
+// point is the result at one rate of searches: the range of the real runs, and the simulated value.
 type point struct {
 	rate                   int
 	least, most, simulated float64
 }
 
-// panel is a figure over the rate.
+// panel is a chart of one metric against the rate of searches.
 type panel struct {
 	title, unit string
 	points      []point
 }
 
-// writePicture draws panels side by side: a bar for each range of real runs, a dot for
-// what was simulated. The colours follow the reader's.
+// writePicture draws panels side by side: a bar for each range of real runs, a dot for what was simulated. The
+// colours follow the reader's light or dark theme.
 func writePicture(path string, panels []panel) error {
 	const width, height, left, top, bottom = 360, 220, 46, 34, 30
 	var out strings.Builder

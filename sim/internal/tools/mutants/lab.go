@@ -19,15 +19,15 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/toolchain"
 )
 
-// lab builds mutants and runs checks on them. Commands are the deterministic build, so that a mutant
-// is caught each time or never. Tests are built as by make test, and reuse the same packages.
+// lab builds mutants and runs checks on them. It builds wlmsim as the deterministic build, so that a mutant is
+// caught either each time or never. Tests are built as by make test, and reuse the same packages.
 type lab struct {
 	root, dir   string
 	seeds       string            // for wlmsim fuzz
 	toolchain   map[string]string // the overlay of the deterministic build
 	compiler    *toolchain.Toolchain
 	schemata    *schemata
-	sharedBuild func() (program string, err error) // of the schemata
+	sharedBuild func() (program string, err error) // builds wlmsim with all mutants of the schemata
 
 	mu sync.Mutex
 	// testBuilds has, by the directory of each test binary, a function that builds the binary once.
@@ -64,7 +64,7 @@ func newLab(ctx context.Context, root, dir string, mutants []mutant) (*lab, erro
 	return l, err
 }
 
-// These limit one run, or the tests of one package.
+// These are the timeouts for one run, or for the tests of one package.
 const (
 	// namedTimeout is for the check that a patch names. That check is known to end, so its timeout can
 	// leave room for a busy machine.
@@ -73,8 +73,8 @@ const (
 	tableTimeout = 3 * time.Minute
 )
 
-// check runs the one check that a mutant's patch names, and returns what it found, ""
-// if it noticed nothing.
+// check runs the one check that a mutant's patch names. It returns the file, check or test that failed, or "" if
+// the mutant was not caught.
 func (l *lab) check(ctx context.Context, m *mutant) (found string, err error) {
 	what, arguments, _ := strings.Cut(m.noticedBy, " ")
 	if what == "test" || what == "interleave" {
@@ -98,7 +98,8 @@ func (l *lab) check(ctx context.Context, m *mutant) (found string, err error) {
 	return found, err
 }
 
-// example is the mutant that docs/your-patch.md tries, and shows what its check prints.
+// example is the mutant that docs/your-patch.md uses. That page shows the output of the mutant's check, so
+// [lab.compareWithPage] verifies that the output is still the same.
 const example = "limits-from-a-listener"
 
 func (l *lab) compareWithPage(printed []byte) error {
@@ -113,18 +114,18 @@ func (l *lab) compareWithPage(printed []byte) error {
 	return nil
 }
 
-// inconclusive is found where a mutant makes a run or a test time out. That is no catch, since a busy
-// machine does the same.
+// inconclusive is the finding if a run or a test times out with a mutant. That does not count as catching the
+// mutant, since a busy machine can cause a timeout too.
 const inconclusive = "inconclusive"
 
 // columns are the kinds of checks that the table compares.
 var columns = [...]string{"fuzz", "scenarios", "explorations", "tests"}
 
-// findings has for each column what noticed a mutant first, "" where nothing did.
+// findings has, for each kind of check in [columns], the first check that caught a mutant, or "" if none did.
 type findings [len(columns)]string
 
-// checkAll runs every check on a mutant, each kind until something notices it. The tests
-// are those of the packages that the patch changes.
+// checkAll runs every check on a mutant, and stops each kind of check as soon as it has caught the mutant. The
+// tests are those of the packages that the patch changes.
 func (l *lab) checkAll(ctx context.Context, m *mutant) (found findings, err error) {
 	program, err := l.build(ctx, m)
 	if err != nil {
@@ -253,8 +254,8 @@ func (l *lab) fuzz(ctx context.Context, m *mutant, seeds string, timeout time.Du
 // failedRun finds the file of a failed run in the output of wlmsim.
 var failedRun = regexp.MustCompile(`(?m)^failed +(\S+)`)
 
-// simulate runs wlmsim, and returns what failed, and what it printed. The former is "" if all runs passed, and
-// the name of a failed file if the output has one.
+// simulate runs wlmsim, and returns what failed and the output. failed is "" if all runs passed, and [inconclusive]
+// after exit code 3. After a failure, it is the name of the failed file, if the output has one.
 func (l *lab) simulate(
 	ctx context.Context, m *mutant, program string, arguments ...string,
 ) (failed string, out []byte, err error) {
@@ -274,8 +275,8 @@ func (l *lab) simulate(
 	return "", out, err
 }
 
-// run runs a command with a mutant turned on, in a directory that is relative to the project's root.
-// Its error has the end of what it wrote.
+// run runs a command with a mutant turned on, in a directory that is relative to the project's root. The error
+// includes the end of the command's output.
 func (l *lab) run(m *mutant, dir string, command *exec.Cmd) ([]byte, error) {
 	command.Dir = filepath.Join(l.root, dir)
 	command.Env = append(command.Environ(), selector+"="+m.name)

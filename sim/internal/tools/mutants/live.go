@@ -8,7 +8,7 @@ var liveScenarios = map[string]string{
 	"a-failed-search-is-counted-twice": "scenarios/throttle/failure-returns-the-permit.yaml",
 }
 
-// withLiveChecks returns those of the mutants, with the live run as their check.
+// withLiveChecks returns the mutants that are in liveScenarios, with their check replaced by the live run.
 func withLiveChecks(mutants []mutant) (live []mutant) {
 	for _, m := range mutants {
 		if file := liveScenarios[m.name]; file != "" {

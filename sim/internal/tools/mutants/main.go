@@ -87,8 +87,8 @@ func (l *lab) confirm(ctx context.Context, mutants []mutant) error {
 	return errors.Join(errs...)
 }
 
-// compare runs all checks on each mutant and prints what they notice. With all
-// mutants it begins with the code as it is, in which no check may find anything.
+// compare runs all checks on each mutant, and prints which checks catch it. If all is set, it first runs them on
+// the unchanged code, where they must all pass.
 func (l *lab) compare(ctx context.Context, mutants []mutant, all bool) error {
 	if all {
 		unchanged := mutant{name: "no mutant", files: nil}

@@ -13,26 +13,27 @@ import (
 	"strings"
 )
 
-// mutant is one mistake in the node's code: a patch with two lines above it.
+// mutant is one deliberate bug in the node's code. Its file is a patch, preceded by a line that describes the bug
+// and a line that names the check that catches it.
 type mutant struct {
-	name string // of the file, without .patch
-	// noticedBy is the quickest check that notices the mistake, as in the second
-	// line; "" where that line says "nothing yet", and the reason.
+	name string // the file's name, without .patch
+	// noticedBy is the fastest check that catches the bug, from the file's second line. It is "" if that line says
+	// "nothing yet".
 	noticedBy string
-	files     []string // that the patch changes, relative to the root of the project
-	patch     string   // its path
+	files     []string // the files that the patch changes, relative to the project's root
+	patch     string   // the path of the patch file
 }
 
 const (
-	folder     = "sim/internal/tools/mutants" // of the patches
+	folder     = "sim/internal/tools/mutants" // the directory of the patches
 	noticedBy  = "caught by: "
 	nothingYet = "nothing yet, " // followed by the reason
 )
 
 var changed = regexp.MustCompile(`(?m)^\+\+\+ b/(\S+)`)
 
-// readMutants returns the mutants of these names, or all, sorted by the folder
-// that they change.
+// readMutants returns the mutants with the given names, or all mutants if there are no names. They are sorted by
+// the directory that they change.
 func readMutants(root string, names []string) ([]mutant, error) {
 	paths, err := filepath.Glob(filepath.Join(root, folder, "*.patch"))
 	if err != nil {
@@ -50,7 +51,7 @@ func readMutants(root string, names []string) ([]mutant, error) {
 	}
 
 	for _, name := range names {
-		if strings.HasSuffix(name, ".patch") { // from elsewhere, and without the two lines
+		if strings.HasSuffix(name, ".patch") { // This is the path of any patch, which needs no header.
 			m := mutant{name: strings.TrimSuffix(filepath.Base(name), ".patch")}
 			if _, err := m.readDiff(name); err != nil {
 				return nil, err
@@ -99,10 +100,10 @@ func (m *mutant) read(file string) error {
 	return nil
 }
 
-// where is the folder of the first file that the patch changes.
+// where returns the directory of the first file that the patch changes.
 func (m *mutant) where() string { return path.Dir(m.files[0]) }
 
-// packages are what a build or a test of the changed code names.
+// packages returns the packages that the patch changes, as arguments for the go command, such as ./wlm.
 func (m *mutant) packages() []string {
 	var list []string
 	for _, file := range m.files {
@@ -112,8 +113,8 @@ func (m *mutant) packages() []string {
 	return slices.Compact(list)
 }
 
-// apply writes patched copies of the changed files into dir, and returns their paths by
-// those of the originals. The tree stays as it is.
+// apply writes patched copies of the changed files into dir, and returns a map from each original's path to its
+// copy's path. It does not change the working tree.
 func (m *mutant) apply(root, dir string) (map[string]string, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, err

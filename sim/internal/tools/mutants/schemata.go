@@ -14,8 +14,8 @@ import (
 	"strings"
 )
 
-// selector is the environment variable that turns on one mutant of the schemata.
-// Worker processes would not inherit a name that begins with WLMSIM_.
+// selector is the environment variable that turns on one mutant of a shared build (see [schemata]). Its name has no
+// prefix, because worker processes do not inherit a variable that begins with WLMSIM_.
 const selector = "MUTANT"
 
 // helperSuffix ends the name of a file that a mutant can add and still share the build. The file has
@@ -23,9 +23,9 @@ const selector = "MUTANT"
 // the schemata, so it must have no effect until it is called.
 const helperSuffix = "_mutant.go"
 
-// schemata are many mutants in one build, since compiling a mutant takes longer than
-// catching it. Each mutated function begins with a branch to its mutated bodies. A mutant
-// that changes more than function bodies and its helper files needs a build of its own.
+// schemata are many mutants in one build, since compiling a mutant takes longer than catching it. Each mutated
+// function begins with one if statement for each of its mutants, which runs that mutant's body if [selector] names
+// the mutant. A mutant that changes more than function bodies and its helper files needs a build of its own.
 type schemata struct {
 	included map[string]bool   // by the mutant's name
 	replace  map[string]string // for go build -overlay
@@ -152,7 +152,8 @@ func (s *source) hasInit() bool {
 	})
 }
 
-// branchesTo returns nil unless the files differ in function bodies only.
+// branchesTo returns a branch for each function whose body differs in mutated. It returns nil if the files differ
+// in anything else, or if a mutated body calls recover.
 func (s *source) branchesTo(mutated *source, name string) (branches []branch) {
 	if len(s.syntax.Decls) != len(mutated.syntax.Decls) {
 		return nil

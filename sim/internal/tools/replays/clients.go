@@ -16,7 +16,7 @@ import (
 // These are the names of counts in a result.
 const (
 	served  = "served"
-	partial = "partial" // also served
+	partial = "partial" // A partial search also counts as served.
 	refused = "refused"
 	gaveUp  = "gave_up"
 	failed  = "failed"

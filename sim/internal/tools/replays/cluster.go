@@ -47,7 +47,8 @@ func (c *cluster) stop() error {
 	return errors.Join(c.process.Process.Signal(os.Interrupt), c.process.Wait())
 }
 
-// exitIncomplete is the exit code of a command that a fault has hindered, which is part of an experiment.
+// exitIncomplete is the exit code of a wlmsim ctl command that was executed, but did not achieve its purpose. The
+// experiment's faults can cause that, so it is not an error.
 const exitIncomplete = 3
 
 func (c *cluster) ctl(format string, args ...any) error {

@@ -10,11 +10,12 @@ import (
 )
 
 const (
-	rounds        = 3 // Each has a fault, and all but the first an update.
+	rounds        = 3 // Each round injects a fault. All but the first also update the limit.
 	steadyClients = 6
 )
 
-// experiment is a cluster and its clients. Only one goroutine draws from random, so that a seed repeats.
+// experiment is a cluster and its clients. Only one goroutine draws from random, so that the same seed gives the
+// same experiment.
 type experiment struct {
 	*cluster
 	clients
@@ -64,7 +65,8 @@ func (e *experiment) run(shared bool) error {
 	return nil
 }
 
-// injectFault breaks any node for about two seconds. An update comes in the middle, and may have to wait.
+// injectFault injects a fault into a random node for about two seconds. If withUpdate is set, the limit is changed
+// halfway through, and that update may have to wait for the fault to end.
 func (e *experiment) injectFault(withUpdate bool) error {
 	node := e.random.IntN(len(e.Nodes))
 	fault, cure := pick(e.random, "kill", "stop", "pause", "partition", "slow --latency 50ms", "hold"), "heal"
@@ -104,8 +106,9 @@ func (e *experiment) passTime() {
 	time.Sleep(e.milliseconds(300, 800))
 }
 
-// startSteadyClients starts clients that each wait for a response, and think, before their next search. The
-// first always times out if it is admitted, and the second if a fault holds it up.
+// startSteadyClients starts clients that each wait for a response, and think, before their next search. The first
+// client's searches always time out if they are admitted. The second client's searches time out if a fault delays
+// them.
 func (e *experiment) startSteadyClients() {
 	for i := range steadyClients {
 		s := search{user: pick(e.random, "alice", "bob"), takes: pick(e.random, 0, e.milliseconds(30, 200))}

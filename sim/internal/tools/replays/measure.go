@@ -37,7 +37,9 @@ func measure(o options, seed uint64) finding {
 	return found
 }
 
-// judge compares a file's claim with a run of it. It reads the claim as a user does, since that is under test.
+// judge checks whether a recorded file is right to say that it reproduces the experiment. It runs the file, and
+// compares the counts with those that the clients saw. It reads the claim from the file's "# Reproduced" comment,
+// as a user does, because that comment is what is being tested.
 func judge(o options, path string, seen counts) (finding, counts, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 type transcript struct {
 	running []string // These tests have started, and are not waiting for their turn to run in parallel.
 	current string   // This is the test that writes the next lines, or "".
-	lines   []line   // These are without the lines of tests that have passed or were skipped.
+	lines   []line   // This is the output, except that of tests that have passed or were skipped.
 }
 
 type line struct{ test, text string }
