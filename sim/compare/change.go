@@ -43,8 +43,8 @@ func (c change) words(n int) string {
 	return forms.plural
 }
 
-// change classifies a pair. If it is a single check that has become worse, and not the verdict, change also returns
-// the label of that check.
+// change classifies how the second result of a pair differs from the first. If both have the same verdict but a
+// single check has become worse, worseCheck is the label of that check.
 func (p *pair) change() (c change, worseCheck string) {
 	before, now := p.a.Verdict, p.b.Verdict
 	switch {
@@ -68,7 +68,8 @@ func (p *pair) change() (c change, worseCheck string) {
 	return stillPasses, ""
 }
 
-// checkThatBecame returns the label of a check that has a verdict only in the second result, or "".
+// checkThatBecame returns the label of a check that has the given verdict in the second result but not in the
+// first, or "" if there is none.
 func (p *pair) checkThatBecame(verdict check.Verdict) string {
 	hasVerdict := func(c result.Check) bool { return c.Verdict == verdict }
 	if !slices.ContainsFunc(p.b.Checks, hasVerdict) {

@@ -10,8 +10,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// metrics returns a row for each metric of searches that differs: first of all searches, unless they are
-// those of a single load, and then of each load. A migrated result has no loads.
+// metrics returns a row for each search metric that differs. The totals of all searches come first, and then the
+// metrics of each load. The totals are left out if a single load has sent all searches. migrated means that a
+// result was converted from format 1, which has no loads, so only the totals are compared.
 func (p *pair) metrics(migrated bool) (rows [][]string) {
 	var loads []string
 	if !migrated {

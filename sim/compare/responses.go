@@ -10,8 +10,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/searchname"
 )
 
-// responses returns the statuses of each search of a step, in the order in which its repetitions were sent. A
-// repetition without a response has status 0.
+// responses returns the statuses of the searches that steps have sent, by the search's name. A step that repeats
+// has several statuses, in the order in which it sent the searches. A search without a response has status 0.
 func (p *pair) responses(r storedResult, events []history.Event) map[string][]int {
 	statuses := map[string][]int{} // by the name of the step's search
 	type repetition struct {
@@ -26,8 +26,8 @@ func (p *pair) responses(r storedResult, events []history.Event) map[string][]in
 		}
 		sent, isInFlight := inFlight[e.Search]
 		if e.Kind == history.RequestSent || !isInFlight {
-			// The history calls a repetition "b#2" if it is sent while search "b" is in flight. That need not be so in
-			// both runs.
+			// The history calls a repetition "b#2" if it is sent while search "b" is in flight. That may happen in
+			// only one of the two runs, so count the repetition under "b".
 			name := e.Search
 			if stem, isNumbered := searchname.CutNumber(name, searchname.ItemMark); isNumbered && statuses[stem] != nil {
 				name = stem
@@ -75,7 +75,8 @@ func (p *pair) isOfLoad(r storedResult, search string) bool {
 	return isAttempt && isLoad
 }
 
-// maxRepeatedStatus is how often a list of statuses repeats one, before it counts it instead.
+// maxRepeatedStatus is how often a list spells out the same status in a row. A longer series is written
+// as "200 ×12".
 const maxRepeatedStatus = 3
 
 // statusList returns a text such as "200 ×12, 429, no response".

@@ -48,7 +48,8 @@ func summarize(a, b string, pairs []pair, second []storedResult) *summary {
 			s.differing = append(s.differing, differingPair{p, change, worseCheck})
 		}
 	}
-	// Among equal changes, a result that used to pass has lost the most.
+	// Among pairs with the same change, put those first whose earlier verdict was best, since they have lost the
+	// most.
 	slices.SortStableFunc(s.differing, func(p, q differingPair) int {
 		return cmp.Or(cmp.Compare(p.change, q.change), triage.CompareVerdicts(q.a.Verdict, p.a.Verdict))
 	})
@@ -62,7 +63,8 @@ func summarize(a, b string, pairs []pair, second []storedResult) *summary {
 	return s
 }
 
-// write writes what the tables have left out, and then the last line.
+// write writes the end of the report: the differing pairs that got no table, the number of results without a
+// partner, and the summary line.
 func (s *summary) write(w io.Writer) {
 	if len(s.differing) > maxShown {
 		omitted := s.differing[maxShown:]
@@ -193,7 +195,7 @@ func (s *summary) ofUncomparedFailures() string {
 		english.Count(len(s.uncomparedFailures), "result"), s.b, name)
 }
 
-// title returns the file of a result, with its variant.
+// title returns the file of a result, followed by its --set values and profile; see [summary.variant].
 func (s *summary) title(r storedResult) string {
 	return strings.Join(append([]string{r.File}, s.variant(r)...), "  ")
 }
