@@ -106,7 +106,8 @@ func describeRoutes(s session) (lines []string, err error) {
 	return lines, nil
 }
 
-// Keys that are data, not field names: array indexes, generated ids, and the keys of these maps.
+// These recognize the JSON keys that are data, and not field names: array indexes, generated IDs, and the keys of
+// the maps in dataMaps. [describeFields] replaces such keys with "*".
 var (
 	indexOrID = regexp.MustCompile(`^(\d+|[\w-]{22})$`)
 	fieldName = regexp.MustCompile(`^[a-z_]+$`)
