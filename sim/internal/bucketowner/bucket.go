@@ -50,7 +50,8 @@ func (b Bucket) String() string {
 	return "owner of " + b.Group + " for " + b.Principal
 }
 
-// chargedName returns the name to which the nodes would charge a search of the bucket's user or role.
+// chargedName returns the bucket's user or role as the nodes would normalize it for a bucket key. It returns "" if
+// the group has a single bucket.
 func (b Bucket) chargedName(s wlm.Switches, by cluster.Attribute) string {
 	attribute, perPrincipal := throttleby.Lookup(by)
 	if !perPrincipal {

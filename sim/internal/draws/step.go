@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Widths has the widths of a step's ranges, or 0 for a constant. Their lower ends are the step's own
-// at and for.
+// Widths has the widths of the ranges in a step's at and for, or 0 for a constant. The step's own fields hold the
+// lower ends. For example, at: 1s..3s is stored as an at of 1s and a width of 2s.
 type Widths struct{ At, For time.Duration }
 
 // Holder lets a public type keep [Widths] without adding to its API. The type embeds Holder under an

@@ -7,8 +7,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// ignoredInRecording returns the warnings for a key of a recording that size ignores. Keys that every recording
-// has get no warning, since those warnings would hide the one about a step that matters.
+// ignoredInRecording returns the warnings for a key that wlmsim size ignores in a file from wlmsim up --record.
+// handled is false if the key should get the usual warning instead. Keys that every recording has get no warning,
+// since those warnings would bury the warning about a step that matters.
 func ignoredInRecording(f *scenario.File, k Key) (_ []result.Warning, handled bool) {
 	switch k.Path {
 	case "expect":
@@ -21,7 +22,8 @@ func ignoredInRecording(f *scenario.File, k Key) (_ []result.Warning, handled bo
 	return nil, false
 }
 
-// ignoredActions returns one warning that names the steps which do more than expect, or none without such steps.
+// ignoredActions returns one warning that names the steps with an action, such as a crash. It returns nil if the
+// steps only have expectations.
 func ignoredActions(f *scenario.File) []result.Warning {
 	var actions []string
 	seen := map[string]bool{}

@@ -70,7 +70,8 @@ func ItemPath(item reflect.Value, i int) string {
 
 var wordStart = regexp.MustCompile(`\B[A-Z]`)
 
-// NameOf returns the name in [Table] of a field, after the struct that declares it.
+// NameOf returns the name that a field of the struct t has in [Table], such as index.cpu. The part before the dot
+// comes from the struct that declares the field.
 func NameOf(t reflect.Type, field reflect.StructField) string {
 	tag, _, _ := strings.Cut(field.Tag.Get("yaml"), ",")
 	owner := t.Name()

@@ -6,8 +6,8 @@ import (
 )
 
 // CheckProfile returns [scenario.Faults] with an error for each initial group that the file's profile and switches
-// reject, so that no engine could set up its cluster. Parsing cannot tell, because a flag may choose another
-// profile; see [scenario.File.For]. The groups of steps are not checked, since a step may expect its 400.
+// reject, so that no engine could set up its cluster. The parser cannot check this, because a flag may choose
+// another profile; see [scenario.File.For]. The groups of steps are not checked, since a step may expect its 400.
 func CheckProfile(f *scenario.File) error {
 	switches, err := f.NodeSwitches()
 	if err != nil {

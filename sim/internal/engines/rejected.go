@@ -11,9 +11,9 @@ import (
 // Check returns [scenario.Faults] with everything in a file that the engine cannot run, or nil.
 // It reports each key that [Table] rejects, but not the keys within such a key.
 //
-// The table cannot decide about the keys that it lists as limited, because their value or the
-// OpenSearch build matters. Check passes each of them to obstacle, a list item by item. obstacle
-// returns why the value cannot run, or "". It can be nil if the engine has no limited keys.
+// The table cannot decide about the keys that it lists as limited, because their value or the OpenSearch build
+// matters. Check passes each such key to obstacle, or each of its items if it is a list. obstacle returns why the
+// value cannot run, or "". It can be nil if the engine has no limited keys.
 func (e Engine) Check(f *scenario.File, obstacle func(Key) string) error {
 	var errs scenario.Faults
 	Walk(f, func(k Key) bool {
@@ -38,8 +38,8 @@ func (e Engine) Check(f *scenario.File, obstacle func(Key) string) error {
 	return errs
 }
 
-// requestsNothing reports whether a key is an empty list or mapping, or a latency of 0s. An
-// engine that lacks the feature behaves as such a key says.
+// requestsNothing reports whether a key is an empty list or mapping, or a latency of 0s. Such a key need not be
+// rejected, because an engine that lacks the feature already behaves that way.
 func requestsNothing(k Key) bool {
 	isCollection := k.Value.Kind() == reflect.Slice || k.Value.Kind() == reflect.Map
 	return isCollection && k.Value.Len() == 0 || k.Name == "cluster.latency" && k.Value.IsZero()

@@ -2,8 +2,9 @@ package errorset
 
 import "github.com/wlmsim/wlmsim/sim/scenario"
 
-// comparedBytes is how much of the quoted line is compared. Only --set arguments need it, since they
-// all count as line 1. Comparing whole lines would take quadratic time in a file that is one line.
+// comparedBytes is how much of an error's quoted source line is compared. The text is needed only to tell apart
+// errors in --set arguments, which all count as line 1. Comparing whole lines would take quadratic time in a file
+// that is one long line.
 const comparedBytes = 1000
 
 // Set holds the validation errors and warnings that have been seen.

@@ -9,15 +9,15 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// checkName is the only check of the result that has a campaign's warnings.
+// checkName is the name of the only check in the extra result that carries a campaign's warnings.
 const checkName = "warnings"
 
 // Campaign has the warnings that a command has found before its runs. A nil Campaign stands for a command without
 // --fail-on-warning, and adds no result to a report.
 type Campaign struct {
 	Command string // the command line that repeats the campaign
-	// Warnings have the path of their file as Subject, and begin with it. They have no Line, which would refer to
-	// the file of their result.
+	// Each of the Warnings has its file's path as the Subject, and at the start of the Message. Line is not set,
+	// because a report would take it for a line in the file of the extra result.
 	Warnings []result.Warning
 }
 
@@ -45,8 +45,9 @@ func (c *Campaign) Stray(runs []*result.Result) []*result.Result {
 	return c.resultWith(slices.DeleteFunc(stray, func(w result.Warning) bool { return inRuns[w] }))
 }
 
-// StrayOrFirst is [Campaign.Stray] for a report whose reader goes by its title or its last line. If all runs have
-// passed, the first of their own warnings is enough for a result.
+// StrayOrFirst is like [Campaign.Stray], for a report whose reader may see only its title or its last line. If
+// there is no stray warning and all runs have passed, it returns a result with the first of the runs' own warnings.
+// Otherwise that title or line would say that everything passed.
 func (c *Campaign) StrayOrFirst(runs []*result.Result) []*result.Result {
 	stray := c.Stray(runs)
 	notPassed := func(r *result.Result) bool { return r.Verdict != check.Passed }

@@ -20,8 +20,8 @@ func Of(group string, t *cluster.Throttling) result.GroupLimit {
 	return limit
 }
 
-// InForce returns the limits of a state, with the IDs of their groups. There are none unless workload management
-// is enabled.
+// InForce returns the limits in a cluster state. Each has its group's ID in place of the name. It returns none
+// unless workload management is enabled.
 func InForce(s *cluster.State) (limits []result.GroupLimit) {
 	for _, g := range s.Groups() {
 		if node, shared := g.Throttling.Limits(); node+shared > 0 && s.Mode() == cluster.Enabled {

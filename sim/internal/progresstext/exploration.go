@@ -13,10 +13,11 @@ import (
 type Exploration struct {
 	// Done counts the executed schedules, and Left those that are known to follow.
 	Done, Left int
-	// Growing is true if executing those can bring up more.
+	// Growing is true if executing the remaining schedules can reveal further ones, so that Left is only a lower
+	// bound.
 	Growing bool
-	// Failure is nil until a check has failed. From then on, it is the result up to the latest new
-	// finding. It has the failing schedules, but not their steps.
+	// Failure is nil until a check has failed. From then on, it is the exploration's result as of the most recent
+	// new failure. It has the failing schedules, but not their steps.
 	Failure *result.Result
 }
 
@@ -34,7 +35,7 @@ func (e Exploration) position(took time.Duration) string {
 		return "at " + english.Count(e.Done, "schedule")
 	}
 
-	// A total that grows is often a hundred times too low, so it gives no time.
+	// While the total is still growing, it is often a hundred times too low, so do not estimate the time left.
 	done, total := english.Thousands(e.Done), english.Thousands(e.Done+e.Left)
 	if e.Growing {
 		return fmt.Sprintf("at %s of at least %s schedules", done, total)

@@ -20,7 +20,8 @@ type Report struct {
 	Left time.Duration
 }
 
-// String returns the progress line. Like [Exploration.Text], it must also read well after "one is".
+// String returns the progress line. Like [Exploration.Text], it must also read well after the words "one is", with
+// which the progress line of several runs introduces it.
 func (r Report) String() string {
 	text := fmt.Sprintf("at %v of the scenario, ", scenario.Duration(r.At))
 	if r.Left > 0 {

@@ -9,8 +9,9 @@ const maxEstimate = 100_000 * time.Hour
 type Tracker struct {
 	began  time.Time
 	latest sample
-	// The speed is measured from baseline to latest. Whenever the run's real time has doubled, nextBaseline
-	// replaces baseline, so the measurement covers the last half to three quarters of that time.
+	// The speed is measured from baseline to latest. Whenever the run's real time has doubled since nextBaseline
+	// was taken, nextBaseline replaces baseline. The measurement thus covers the last half to three quarters of the
+	// real time so far.
 	baseline, nextBaseline sample
 	// longestGap is the longest real time that the run has needed to advance, including its start-up.
 	longestGap time.Duration
@@ -58,8 +59,8 @@ func (t *Tracker) Latest() Report {
 // Elapsed returns the real time since the run began.
 func (t *Tracker) Elapsed(now time.Time) time.Duration { return now.Sub(t.began) }
 
-// Advancing tells a slow run from one that hangs. No fixed time could do that for every load and
-// machine, so a run counts as advancing until its clock stands still for much longer than ever before.
+// Advancing reports whether the run is merely slow, as opposed to hanging. No fixed timeout suits every load and
+// machine, so a run counts as advancing until its clock has stood still for much longer than ever before.
 func (t *Tracker) Advancing(now time.Time) bool {
 	return t.latest.At > 0 && now.Sub(t.latest.seen) < time.Second+3*t.longestGap
 }

@@ -6,9 +6,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// Until stops an exploration by returning true. It is called after each schedule with the number of schedules
-// so far, in an order that depends on neither the workers nor their speed. soFar builds the result that the
-// exploration would have if it stopped now, which takes time in proportion to its outcomes.
+// Until stops an exploration by returning true. It is called after each schedule, with the number of schedules so
+// far. The order of the calls depends on neither the number of workers nor their speed. soFar builds the result
+// that the exploration would have if it stopped now, which takes time in proportion to the number of outcomes.
 //
 // Unlike the Until of explore.Options, it changes nothing about an exploration that it does not stop.
 type Until func(schedules int, soFar func() *result.Result) bool

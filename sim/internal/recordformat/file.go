@@ -37,8 +37,9 @@ const throttledSum = `load\.` + Load + `\.throttled(?: \+ load\.\w+\.throttled)*
 // throttledForm matches the two forms that the recorder writes, SUM == N and A <= SUM <= N, and captures N.
 var throttledForm = regexp.MustCompile(`^(?:` + throttledSum + ` ==|\d+ <= ` + throttledSum + ` <=) (\d+)$`)
 
-// throttledCounts returns the most throttled searches that each expectation in the recorder's form allows. A
-// recording that ended with searches in flight has its expectations in steps.
+// throttledCounts returns N for each expectation that matches [throttledForm], which is the most throttled searches
+// that the expectation allows. It also looks at the steps, because a recording that ended with searches in flight
+// has its expectations there.
 func throttledCounts(f *scenario.File) (counts []string) {
 	var all []scenario.Expression
 	for _, e := range f.Expect {

@@ -12,7 +12,7 @@ type Command struct {
 	Profile string
 	Set     []string // assignments of --set
 	Seed    *uint64  // nil for an exploration
-	Flags   []string // only of an exploration, from [Schedules.Flags]
+	Flags   []string // the flags of an exploration, from [Schedules.Flags]
 	Live    bool
 	Twice   bool
 }

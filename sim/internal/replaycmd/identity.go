@@ -20,9 +20,9 @@ func (c Command) Identity() string {
 	return c.String()
 }
 
-// Subject returns the [Key] of the command that a result's verdict is about. It is the [Identity], except after
-// the crash of an exploration: that is the verdict of one schedule, which a retry that passes does not
-// contradict.
+// Subject returns the [Key] of the command that a result's verdict is about. That is the [Identity], unless an
+// exploration has crashed. The verdict is then about the one schedule that crashed, so a retry of the whole
+// exploration that passes does not contradict it.
 func Subject(r *result.Result) string {
 	if r.Incomplete {
 		return Identity(r)
@@ -41,9 +41,9 @@ func Key(command string) string {
 	return shellsyntax.Join(shellsyntax.POSIX, words...)
 }
 
-// PathKey returns one spelling of a stored path, so that dir/a.yaml, ./dir/a.yaml and dir\a.yaml are one file.
-// A result does not say which system wrote it, and on Unix a backslash can be part of a name. So it stays
-// there if such a file exists. The key is only for comparisons.
+// PathKey returns one spelling of a stored path, so that dir/a.yaml, ./dir/a.yaml and dir\a.yaml are one file. A
+// result does not say which system wrote it, and on Unix a backslash can be part of a name. So on Unix, backslashes
+// are kept if a file with that name exists. The key is only for comparisons.
 func PathKey(file string) string {
 	if filepath.Separator == '/' && strings.Contains(file, `\`) {
 		if _, err := os.Lstat(file); err == nil {

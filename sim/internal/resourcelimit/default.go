@@ -9,11 +9,12 @@ const DefaultText = "the default resource_limits of {cpu: 0.01}"
 // room for 99 groups: the sum of a hundred is rounded to more than 1.
 func Default() map[string]float64 { return map[string]float64{"cpu": 0.01} }
 
-// DefaultAdvice follows the error of a group for whose [Default] no CPU is left.
+// DefaultAdvice is appended to the error if a new group gets the [Default] limits, but the other groups leave too
+// little CPU for them.
 const DefaultAdvice = "A new group gets " + DefaultText + ": lower another group's cpu limit"
 
-// IsLackOfCPU reports whether a response's reason says that a group's CPU limit does not fit. OpenSearch tells
-// that error from others only by its reason.
+// IsLackOfCPU reports whether a response's reason says that a group's CPU limit does not fit. Nothing else in
+// OpenSearch's response distinguishes that error from others.
 func IsLackOfCPU(reason string) bool {
 	return strings.HasPrefix(reason, "Total resource allocation for cpu ")
 }

@@ -14,9 +14,9 @@ import (
 // shownGroups is the maximum number of groups that a message lists.
 const shownGroups = 3
 
-// ExplainTotal says why the limits of the valid group g do not fit into s, if the written numbers do not
-// show it: because of rounding, or of a [Default]. Otherwise it returns "". hasDefault reports whether the
-// group with a name has no written limits.
+// ExplainTotal says why adding the valid group g to s takes a resource's total above 1, although the limits that
+// the author wrote add up to at most 1. The cause is then rounding, or a [Default] limit. In any other case it
+// returns "". hasDefault reports whether the named group has no written limits.
 func ExplainTotal(s *cluster.State, g *cluster.Group, hasDefault func(name string) bool) string {
 	resource, ok := exceededResource(s, g)
 	if !ok {

@@ -2,8 +2,8 @@ package rulematcher
 
 import "github.com/wlmsim/wlmsim/cluster"
 
-// Combine returns rules that, each on its own, match what the given ones match when those of a
-// group are combined. It returns nil if no group has several rules.
+// Combine merges the rules of each group. Matching the returned rules one by one, as the nodes do, gives the result
+// that OpenSearch's matcher gives for the original rules. It returns nil if no group has several rules.
 func Combine(rules []*cluster.Rule) (combined []*cluster.Rule) {
 	var groups []string
 	byGroup := map[string][]*cluster.Rule{}
@@ -32,7 +32,7 @@ func combineGroup(rules []*cluster.Rule) []*cluster.Rule {
 		all.Roles = append(all.Roles, r.Roles...)
 		all.IndexPatterns = append(all.IndexPatterns, r.IndexPatterns...)
 		if len(r.IndexPatterns) == 0 {
-			all.IndexPatterns = append(all.IndexPatterns, "*") // This pattern adds nothing to the score.
+			all.IndexPatterns = append(all.IndexPatterns, "*") // This pattern does not raise the rule's match score.
 		}
 		anyone = anyone || len(r.Usernames)+len(r.Roles) == 0
 	}

@@ -10,11 +10,11 @@ const POSIX = "linux"
 
 const windows = "windows"
 
-// Quote returns a word as the shells of a system take it.
+// Quote returns a word, quoted if necessary for the shells of the system goos.
 //
 // On Windows it uses double quotes, the only ones that cmd knows. PowerShell and Git Bash know them too, but
-// interpret a dollar sign or a backtick inside them. No spelling of such a word, or of one with a double
-// quote, suits all three. It keeps its single quotes, so that no shell silently substitutes a variable.
+// interpret a dollar sign or a backtick inside them. No spelling of such a word, or of one with a double quote,
+// suits all three. Such a word gets single quotes, as on Unix, so that no shell silently substitutes a variable.
 func Quote(goos, word string) string {
 	plain := "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./=:+"
 	if goos != windows {

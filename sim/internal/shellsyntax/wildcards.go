@@ -42,8 +42,9 @@ func isPattern(arg string) bool {
 // globOf translates a pattern of Windows for [filepath.Glob]. Brackets have no meaning there, and case is
 // ignored: *.csv must not leave out NODE2.CSV.
 func globOf(pattern string) string {
-	// The system itself looks up the directories above the first special character. They stay as they are,
-	// since a drive or a short name such as RUNNER~1 is in no listing of its parent.
+	// Leave the directories before the first special character as they are, so that Glob opens them directly. As a
+	// pattern, they would be matched against a directory listing, which has neither drives nor short names such as
+	// RUNNER~1.
 	pattern = strings.ReplaceAll(pattern, `\`, "/")
 	volume := len(filepath.VolumeName(pattern))
 	special := volume + max(0, strings.IndexAny(pattern[volume:], "*?["))

@@ -14,12 +14,14 @@ import (
 // Encoding identifies how this build encodes states. Only digests of the same encoding can be
 // compared: a build whose groups have one more field has other digests for the same history.
 //
-// It is derived from the code, so a patch changes it without anyone raising a number. The types
-// reveal a changed field, even one that is usually omitted, and the digest of a sample reveals a
-// changed encoder. [cluster.Apply] has no part in it, since other results are a real divergence.
+// The value is derived from the code, so a patch to the encoding changes it without anyone raising a version
+// number. It hashes the state's types, which reveals a changed field, even one that is usually omitted. It also
+// hashes the digest of a sample state, which reveals a changed encoder. It deliberately does not cover
+// [cluster.Apply]: if two builds apply a command differently, their states have really diverged.
 func Encoding() string { return encodingOf(reflect.TypeFor[cluster.State](), sampleDigest()) }
 
-// encodingOf takes the type of a state, whose fields are encoded although they are unexported.
+// encodingOf hashes the types of the state's fields, and the sample's digest. It visits the fields itself, because
+// they are encoded although they are unexported, and [describeType] would skip them.
 func encodingOf(state reflect.Type, sampleDigest string) string {
 	hash := sha256.New()
 	for field := range state.Fields() {
@@ -55,7 +57,7 @@ func describeType(w io.Writer, t reflect.Type, enclosing []reflect.Type) {
 	fmt.Fprint(w, ");")
 }
 
-// sample is a snapshot with a value of each stored type. It need not follow later changes to them.
+// sample is a snapshot with a value of each stored type. It need not be updated when those types change.
 const sample = `
 {"format":1,"kind":"state","body":{"version":1,"trouble":{"id":"t","kind":"slow","share":0.5,"takes":1000000}}}
 {"format":1,"kind":"settings","body":{"persistent":{"a":"1"},"transient":{"b":"<é>"}}}

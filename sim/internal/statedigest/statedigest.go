@@ -17,8 +17,9 @@ func Of(state *cluster.State) string {
 	if cluster.EncodeState(&text, state) != nil {
 		return "" // the replica reports this when it takes a snapshot
 	}
-	// The first line has the version, the injected failure and the ID.
+	// Skip the first line, which has the version, the injected failure and the cluster ID. Of those, only the
+	// injected failure is added to the digest.
 	_, records, _ := bytes.Cut(text.Bytes(), []byte("\n"))
-	trouble, _ := json.Marshal(state.Trouble(time.Time{})) // it was just encoded
+	trouble, _ := json.Marshal(state.Trouble(time.Time{})) // This cannot fail, since EncodeState has just encoded it.
 	return fmt.Sprintf("%.6x", sha256.Sum256(append(records, trouble...)))
 }

@@ -18,7 +18,7 @@ const window = 64
 type States struct {
 	watched []watchedState
 	passes  int    // the number of calls of Change
-	change  string // the first one that was found
+	change  string // describes the first change that was found, or is ""
 }
 
 // watchedState is a state and a record of its contents from when it was added.
@@ -32,9 +32,10 @@ type watchedState struct {
 // part records one value in a state. Successive states share nearly all entries of their lists, and so
 // they share the records too.
 type part struct {
-	value reflect.Value // This is compared by address.
+	value reflect.Value // Comparing it with == compares addresses, not contents.
 	text  string
-	// intactIn is the last pass that reread the value and found it unchanged.
+	// intactIn is the number of the last call of Change that reread the value and found it unchanged. A part that
+	// several states share is thus read only once per call.
 	intactIn int
 }
 
@@ -55,8 +56,8 @@ func (s *States) Add(state *cluster.State) {
 	s.watched = append(s.watched, watchedState{state, state.Version(), fields})
 }
 
-// record returns the parts of a field. It reuses those of the previous version at both ends of a list,
-// since a command inserts, replaces or removes entries in between.
+// record returns the parts of a field. previous has the field's parts in the previous version. A command changes
+// only some entries of a list, so the parts of the unchanged entries at the start and the end are reused.
 func record(field reflect.Value, previous []*part) []*part {
 	n := countParts(field)
 	shorter := min(n, len(previous))

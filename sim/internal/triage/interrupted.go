@@ -13,7 +13,8 @@ const Interrupted = "interrupted"
 // ProcessCheck is the name of the check that says why a run or an exploration did not come to its end.
 const ProcessCheck = "process"
 
-// These are the file and the check of the result that says that a campaign ended early.
+// If a campaign of many runs ends early, an extra result says so. It has CampaignFile as its file, and one check
+// named FinishedCheck.
 const (
 	CampaignFile  = "campaign"
 	FinishedCheck = "finished"
@@ -26,13 +27,13 @@ func WasInterrupted(r *result.Result) bool {
 	return r.Incomplete && !slices.ContainsFunc(r.Checks, hasOtherReason)
 }
 
-// IsEarlyEnd reports whether a result is that of no run, and says that its campaign ended early.
+// IsEarlyEnd reports whether r is the extra result that says that a campaign ended early. It belongs to no run.
 func IsEarlyEnd(r *result.Result) bool {
 	return r.File == CampaignFile && len(r.Checks) == 1 && r.Checks[0].Name == FinishedCheck
 }
 
-// IsOnlyStopped reports whether a result says no more than that it, or its campaign, was stopped. Such a
-// result is listed, but is no finding.
+// IsOnlyStopped reports whether a result says no more than that it, or its campaign, was stopped. Such a result is
+// listed, but does not count as a problem of the scenario.
 func IsOnlyStopped(r *result.Result) bool {
 	return IsEarlyEnd(r) || (WasInterrupted(r) && r.Verdict != check.Failed)
 }

@@ -13,9 +13,10 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// Key has the values that several runs drew for one range, or for one choice of nodes.
+// Key is a value of the scenario that the seed chooses: a time from a range, or one of several nodes. It has the
+// value that each run drew.
 type Key struct {
-	Name  string          // path for --set
+	Name  string          // the key's path, as --set takes it
 	Range *scenario.Range // nil for a choice of nodes
 	Draws []Draw          // one per run
 }
@@ -28,7 +29,7 @@ type Draw struct {
 	InEntry bool
 	// Decided is true if the run has shown whether the check holds.
 	Decided bool
-	// Tried is true if, besides that, the key's fault had an effect.
+	// Tried is true if Decided is, and the fault that the key belongs to had an effect in the run.
 	Tried bool
 }
 
@@ -87,7 +88,7 @@ func keysOf(runs []*result.Result, inEntry map[*result.Result]bool, decided func
 	return keys
 }
 
-// include widens the key's range. Merged campaigns can have drawn it from different ones.
+// include widens the key's range. The results of merged campaigns can have different ranges for the same key.
 func (k *Key) include(r scenario.Range) {
 	if k.Range != nil {
 		r = scenario.Range{Min: min(r.Min, k.Range.Min), Max: max(r.Max, k.Range.Max)}
@@ -102,8 +103,9 @@ func hadNoEffect(r *result.Result, key string) bool {
 	})
 }
 
-// Describe says where the runs of the entry lie, as in "7 of 9 in 2.004s..2.031s". For a range without a
-// [Key.Window], it returns "".
+// Describe says which values the runs of the entry drew. For example, "7 of 9 in 2.004s..2.031s" means that nine
+// runs tried a time in that span, and seven of them are in the entry. For a range without a [Key.Window], it
+// returns "".
 func (k *Key) Describe() string {
 	w, hasWindow := k.Window()
 	withoutEffect := k.count(func(d Draw) bool { return d.InEntry && !d.Tried })

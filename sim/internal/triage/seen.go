@@ -27,7 +27,7 @@ func (s Seen) Add(r *result.Result) (fresh []*Entry) {
 // Earliest has the lowest seed of each failed entry so far, for results that arrive in any order.
 type Earliest map[seenEntry]uint64
 
-// Add reports whether a result is, so far, the first run of one of its failed entries.
+// Add records a result, and reports whether it has the lowest seed so far for any of its failures.
 func (s Earliest) Add(r *result.Result) (isFirst bool) {
 	for _, e := range ofRun(r) {
 		key := seenEntry{variantOf(r), e.identity()}

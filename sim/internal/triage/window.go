@@ -6,7 +6,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// maxChance is how often a range that does not matter may get a window.
+// maxChance is the significance level of [Key.Window]: the highest probability with which a time that has nothing
+// to do with a failure still gets a window.
 const maxChance = 0.01
 
 // Window is the span from the lowest to the highest time that the runs of an entry have drawn.
@@ -16,13 +17,15 @@ type Window struct {
 	InEntry  int // those of them that are in the entry
 }
 
-// Window returns the span of the entry's runs, and whether it is narrow enough to mean something. Any runs
-// have a span with none of them outside, so it is compared with that of as many runs picked at random.
-// Among 20 runs, three are neighbours in one campaign of 63, and get no window. Four are in one of 285.
+// Window returns the span of the times that the entry's runs drew, and whether it is too narrow to be chance. Any
+// set of runs has some span, so the test is how likely as many runs, picked at random, would lie as close together.
+// For example, among 20 runs, three are neighbours with a probability of 1 in 63, which is above maxChance, so they
+// get no window. For four neighbours it is 1 in 285, so they get one.
 //
-// If the key's fault had no effect in some runs, there are two comparisons, and each gets half the chance. The
-// first leaves those runs out, since their failures have another cause. The second includes them: a lag has no
-// effect unless it meets an update, so the runs in which it missed are what shows its window.
+// If the key's fault had no effect in some runs, there are two tests, each at half of maxChance. The first test
+// leaves those runs out, since their failures have another cause. The second includes them, because they can be
+// what reveals the window. For example, a delay of the applier has an effect only if it meets an update, so every
+// run outside its window is a run without effect.
 func (k *Key) Window() (w Window, ok bool) {
 	isTried := func(d Draw) bool { return d.Tried }
 	isDecided := func(d Draw) bool { return d.Decided }
@@ -52,9 +55,9 @@ func (k *Key) windowAmong(isCompared func(Draw) bool, chance float64) (w Window,
 	return w, chanceOfSpan(float64(len(times)), float64(k.count(isInside)), float64(k.count(isCompared))) < chance
 }
 
-// chanceOfSpan returns the probability that k of n sorted runs, picked at random, lie among m neighbours.
-// C(m,k) picks lie among the last m runs. Each of the n-m earlier runs is the first of C(m-1,k-1) more,
-// which is k/m times as many.
+// chanceOfSpan returns the probability that k of n sorted runs, picked at random, lie among m neighbours. Of all
+// C(n,k) ways to pick them, C(m,k) lie within the last m runs. Each of the n-m earlier runs is the first run of
+// another C(m-1,k-1) ways, and C(m-1,k-1) is C(m,k) times k/m.
 func chanceOfSpan(k, m, n float64) float64 {
 	amongLast := 1.0 // C(m,k) / C(n,k)
 	for i := 0.0; i < k; i++ {

@@ -47,7 +47,8 @@ type Requests interface {
 
 // Verdicts watches failure detection.
 type Verdicts interface {
-	// FoundSilent is called when this node declares a silent node dead that its cluster state has removed already.
+	// FoundSilent is called when this node declares an unresponsive node dead, although that node is already
+	// removed from this node's cluster state.
 	FoundSilent(node string)
 }
 
