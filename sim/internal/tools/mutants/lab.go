@@ -76,7 +76,7 @@ const (
 // check runs the one check that a mutant's patch names. It returns the file, check or test that failed, or "" if
 // the mutant was not caught.
 func (l *lab) check(ctx context.Context, m *mutant) (found string, err error) {
-	what, arguments, _ := strings.Cut(m.noticedBy, " ")
+	what, arguments, _ := strings.Cut(m.caughtBy, " ")
 	if what == "test" || what == "interleave" {
 		pkg, flags, _ := strings.Cut(arguments, " ")
 		if what == "test" {
@@ -84,14 +84,14 @@ func (l *lab) check(ctx context.Context, m *mutant) (found string, err error) {
 		}
 		return l.test(ctx, m, testTarget{pkg: pkg, interleaved: true}, namedTimeout, strings.Fields(flags)...)
 	}
-	if seeds, fuzzed := strings.CutPrefix(m.noticedBy, "fuzz --seeds "); fuzzed {
+	if seeds, fuzzed := strings.CutPrefix(m.caughtBy, "fuzz --seeds "); fuzzed {
 		return l.fuzz(ctx, m, seeds, namedTimeout)
 	}
 	program, err := l.build(ctx, m)
 	if err != nil {
 		return "", err
 	}
-	found, out, err := l.simulate(ctx, m, program, append(strings.Fields(m.noticedBy), "--timeout", namedTimeout.String())...)
+	found, out, err := l.simulate(ctx, m, program, append(strings.Fields(m.caughtBy), "--timeout", namedTimeout.String())...)
 	if err == nil && m.name == example {
 		err = l.compareWithPage(out)
 	}

@@ -12,7 +12,7 @@ var liveScenarios = map[string]string{
 func withLiveChecks(mutants []mutant) (live []mutant) {
 	for _, m := range mutants {
 		if file := liveScenarios[m.name]; file != "" {
-			m.noticedBy = "run " + file + " --live"
+			m.caughtBy = "run " + file + " --live"
 			live = append(live, m)
 		}
 	}

@@ -69,7 +69,7 @@ func (l *lab) confirm(ctx context.Context, mutants []mutant) error {
 	var checks sync.WaitGroup
 	for i := range mutants {
 		m := &mutants[i]
-		if m.noticedBy == "" {
+		if m.caughtBy == "" {
 			continue
 		}
 		places <- struct{}{}
@@ -77,7 +77,7 @@ func (l *lab) confirm(ctx context.Context, mutants []mutant) error {
 			defer func() { <-places }()
 			found, err := l.check(ctx, m)
 			if err == nil && (found == "" || found == inconclusive) {
-				err = fmt.Errorf("%s is no longer caught by: %s", m.name, m.noticedBy)
+				err = fmt.Errorf("%s is no longer caught by: %s", m.name, m.caughtBy)
 			}
 			errs[i] = err
 			fmt.Printf("%-55s %s\n", m.name, found)

@@ -17,16 +17,16 @@ import (
 // and a line that names the check that catches it.
 type mutant struct {
 	name string // the file's name, without .patch
-	// noticedBy is the fastest check that catches the bug, from the file's second line. It is "" if that line says
+	// caughtBy is the fastest check that catches the bug, from the file's second line. It is "" if that line says
 	// "nothing yet".
-	noticedBy string
-	files     []string // the files that the patch changes, relative to the project's root
-	patch     string   // the path of the patch file
+	caughtBy string
+	files    []string // the files that the patch changes, relative to the project's root
+	patch    string   // the path of the patch file
 }
 
 const (
 	folder     = "sim/internal/tools/mutants" // the directory of the patches
-	noticedBy  = "caught by: "
+	caughtBy   = "caught by: "
 	nothingYet = "nothing yet, " // followed by the reason
 )
 
@@ -90,12 +90,12 @@ func (m *mutant) read(file string) error {
 		return err
 	}
 	lines := strings.SplitN(string(text), "\n", 3)
-	check, found := strings.CutPrefix(lines[min(1, len(lines)-1)], noticedBy)
+	check, found := strings.CutPrefix(lines[min(1, len(lines)-1)], caughtBy)
 	if !found || !strings.HasSuffix(lines[0], ".") {
-		return fmt.Errorf("%s: a patch must begin with a sentence and a line %q", file, noticedBy+"...")
+		return fmt.Errorf("%s: a patch must begin with a sentence and a line %q", file, caughtBy+"...")
 	}
 	if !strings.HasPrefix(check, nothingYet) {
-		m.noticedBy = check
+		m.caughtBy = check
 	}
 	return nil
 }
