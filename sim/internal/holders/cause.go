@@ -9,7 +9,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// causeKey has what makes two explanations differ for a reader: everything but their numbers.
+// causeKey identifies a cause of 429s. It has the parts of an explanation other than its counts and times, such as
+// the group, the largest holder and what that holder waited for. Tallies of different periods that have the same
+// key are merged into one explanation.
 type causeKey struct {
 	topic
 	principal, ownerState, outdated string
@@ -49,7 +51,7 @@ type causes map[causeKey]*cause
 
 type cause struct {
 	sum         *tally
-	first, last int // These are indices of periods.
+	first, last int // indices of the first and the last period that had this cause
 }
 
 // add adds a tally of a period. The periods must come in order.
@@ -78,7 +80,8 @@ func (all causes) explanations(periods []result.Period) (list []result.Explanati
 	return list
 }
 
-// overrun returns the time of a cause's last 429 in seconds, or 0 if that was by the end of its last period.
+// overrun returns the value of [result.Explanation.Until]. last is the time of a cause's last 429, and end is the
+// end of the cause's last period. The result is last in seconds if that is after end, and otherwise 0.
 func overrun(last time.Duration, end float64) float64 {
 	if last.Seconds() <= end {
 		return 0

@@ -12,9 +12,10 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// Explain sets the field FullBuckets of each period, and returns their sums by cause, together with the
-// full pools, the most 429s first. The periods must be sorted and begin at time 0.
-// groupNames translates the IDs of groups.
+// Explain sets the field FullBuckets of each period. It returns one explanation for each cause of 429s, summed
+// over all periods, and the explanations of full search pools. The explanation with the most 429s comes first.
+//
+// The periods must be sorted and begin at time 0. groupNames maps the IDs of groups to their names.
 func (t *Tracker) Explain(periods []result.Period, groupNames map[string]string) []result.Explanation {
 	if t == nil {
 		return nil
@@ -68,7 +69,9 @@ func periodAt(periods []result.Period, at time.Duration) int {
 	return sort.Search(len(periods), func(i int) bool { return periods[i].From > at.Seconds() }) - 1
 }
 
-// tallyOutdated adds the inspections that have met an outdated limit to their tallies.
+// tallyOutdated describes the outdated limits that inspections have found, and adds the descriptions to their
+// tallies. This must wait for the end of the run, when it is known how long each limit stayed outdated; see
+// [Cluster.Outdated].
 func (t *Tracker) tallyOutdated() {
 	t.mu.Lock()
 	samples := t.outdated
@@ -100,7 +103,8 @@ func (t *tally) fullBucket(about topic) result.FullBucket {
 	switch about.reply {
 	case wlm.SharedSilent:
 		b.OwnerState = silent
-		// There is no obstacle yet if a live run ends during the first inspection.
+		// An inspection records why the owner did not respond. A live run can end during the first inspection, so
+		// there may be no such record.
 		if obstacles := t.obstacles.ranked(); obstacles != nil {
 			b.OwnerState = cmp.Or(obstacles[0], silent)
 		}
@@ -157,8 +161,9 @@ func (h *holderTally) rankedWaits() (waits []result.Wait) {
 	return waits
 }
 
-// mainNodes returns the nodes in natural order, without those that count less than a quarter of the top
-// one. So a node that throttled once is not named beside one that throttled all the time.
+// mainNodes returns the nodes of c in natural order, in which d2 precedes d10. It leaves out each node whose count
+// is less than a quarter of the highest count. So a node that throttled once is not named beside a node that
+// throttled all the time.
 func mainNodes(c counts) []string {
 	nodes := c.ranked()
 	if nodes == nil {

@@ -8,9 +8,9 @@ import (
 )
 
 const (
-	// notable is the smallest fraction that a description mentions. If a load holds 20 permits, a second
-	// wait, retries or clients that gave up must account for 3 of them. Likewise, a fault must explain
-	// 300 ms of a permit that was held for 2 s.
+	// notable is the smallest fraction that a description mentions. For example, if a load holds 20 permits, its
+	// retries are mentioned only if they hold at least 3 of them. The same goes for its second most common wait,
+	// and for its clients that gave up. Likewise, a fault must explain 300 ms of a permit that was held for 2 s.
 	notable = 0.15
 	// minStuckPermits and minStuckShare decide whether stuck permits are mentioned in addition to the
 	// largest holder's waits. One stuck permit matters under a limit of 5, if it was stuck at more than
@@ -28,9 +28,13 @@ func mainWaits(h *result.Holder) []result.Wait {
 	return waits[:min(1, len(waits))]
 }
 
-// findStuck returns a wait that is neither ordinary work nor named yet, and the index of its holder.
-// A steady load can hold most of a bucket all day, and the 429s only begin when a few other searches hang.
-// Of several such waits, it takes the first in [precedence], and then that of the larger holder.
+// findStuck looks for permits that were stuck, which means that their searches waited for something other than
+// ordinary work. It skips the waits in named, which the description mentions already. It returns the wait, and the
+// index of its holder in b.Holders. If several waits qualify, it takes the first in [precedence], and among those
+// the wait of the largest holder.
+//
+// Describing only the largest holder could miss the cause. A steady load can hold most of a bucket all day, and
+// the 429s begin only when a few other searches hang.
 func findStuck(b *result.FullBucket, named []result.Wait) (holder int, stuck result.Wait, found bool) {
 	negligible := max(minStuckPermits, minStuckShare*b.Limit)
 	bestRank := len(precedence)
@@ -60,8 +64,9 @@ func findStuck(b *result.FullBucket, named []result.Wait) (holder int, stuck res
 	return holder, stuck, found
 }
 
-// withOneQueue merges the waits in search queues into the most common of them. A queue takes a while to
-// drain after slow shards have filled it, and that is no second cause.
+// withOneQueue returns the waits, the most common first, with all waits in search queues merged into the most
+// common of them. A queue that slow shards have filled takes a while to drain after that fault has ended. Without
+// the merge, the queue during the fault and the queue after it would look like two causes.
 func withOneQueue(waits []result.Wait) (merged []result.Wait) {
 	isQueue := func(w result.Wait) bool { return w.Kind == result.WaitQueue }
 	for _, w := range waits {

@@ -16,18 +16,20 @@ type poolKey struct {
 
 // poolTally has sums over the requests of loads that a full search pool has rejected.
 //
-// Such a rejection need not reach the client: a replica may serve the shard, or the search may return the
-// other shards. So a search only counts once its response is known. If several pools have rejected it,
-// it counts in harmed for each, but in rejected or partial only for the last.
+// Such a rejection need not reach the client: a replica may serve the shard, or the search may return the other
+// shards. So a search only counts once its response is known. A search is harmed if it ends with a 429 or a
+// partial result. If several pools have rejected it, it counts in the field harmed of each pool, but in rejected
+// or partial only for the last pool.
 type poolTally struct {
 	requests, lastInspected int
-	harmed                  counts // The key is the pool's node.
+	harmed                  counts // number of harmed searches, by the pool's node
 	rejected, partial       int
-	latest                  time.Duration // A client saw the last of those at this time of the file.
+	latest                  time.Duration // scenario time of the last response that counts in rejected or partial
 	// These are the times at which clients saw the searches that count in rejected and in harmed.
 	rejectedAt, harmedAt spans
 
-	// These fields come from inspections, each multiplied by its weight.
+	// These fields are filled only at a sample of the rejections. Each sample is multiplied by the number of
+	// rejections that it stands for.
 	threads counts // busy threads, by holder
 	faults  counts // The key is the fault that slowed the pool, or "".
 }
@@ -47,8 +49,8 @@ func (p *poolTally) add(other *poolTally) {
 	p.faults.add(other.faults)
 }
 
-// SawFullPool must be called at the moment when a node's search pool rejects tasks of a search. The name
-// is "" for a task of the node's own coordinator, such as a merge.
+// SawFullPool must be called at the moment when a node's search pool rejects tasks of a search. search is "" for a
+// task that the node runs as a coordinator, such as a merge of shard results.
 func (t *Tracker) SawFullPool(node, search string) {
 	if t == nil {
 		return
@@ -69,8 +71,9 @@ func (t *Tracker) SawFullPool(node, search string) {
 	}
 }
 
-// countFullPool remembers a rejection with its attempt. It returns the pool's tally and the weight of the
-// inspection that is due, or 0. The gap between inspections grows as in [tally.dueWeight].
+// countFullPool records, in the search's attempt, that a node's pool has rejected the search. If the pool is due
+// to be inspected, it returns the pool's tally and the number of rejections that the inspection stands for.
+// Otherwise weight is 0. Inspections become rarer as rejections add up, as in [tally.dueWeight].
 func (t *Tracker) countFullPool(node, search string) (sum *poolTally, weight int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -129,8 +132,9 @@ func (t *Tracker) SawPartial(search string) {
 	}
 }
 
-// rejectedOnlyAtMerge reports whether no pool has rejected a shard of a search, but that of its coordinator
-// has rejected a merge meanwhile. A pool does not know to which search a merge belongs.
+// rejectedOnlyAtMerge reports whether a search's 429 seems to come from the merge on its coordinator. That is so
+// if no pool has rejected a shard of the search, and the coordinator's pool has rejected some merge since the
+// attempt began. This is a guess, because a pool does not know to which search a merge belongs.
 func (t *Tracker) rejectedOnlyAtMerge(search string) (coordinator string, rejected bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -139,7 +143,8 @@ func (t *Tracker) rejectedOnlyAtMerge(search string) (coordinator string, reject
 	return attempt.Coordinator, meanwhile && attempt.fullPools[search] == nil
 }
 
-// countHarm counts a search for the pools that have rejected its tasks, if there are any.
+// countHarm counts a search that has got a 429 or a partial result as harmed by each pool that rejected its tasks.
+// It calls countOutcome for the last of those pools. It does nothing if no pool rejected the search.
 func (t *Tracker) countHarm(search string, countOutcome func(last *poolTally, at time.Duration)) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -157,10 +162,12 @@ func (t *Tracker) countHarm(search string, countOutcome func(last *poolTally, at
 	}
 }
 
-// poolCause has what makes the explanations of two full pools differ for a reader.
+// poolCause is the key by which full pools are merged into one explanation: the holder that had the most threads,
+// and the fault that slowed the pool, or "".
 type poolCause struct{ holder, fault string }
 
-// explainPoolsLocked returns one explanation for each load that had most threads of some full pools.
+// explainPoolsLocked returns one explanation for each [poolCause]. It skips the pools whose rejections harmed no
+// search.
 func (t *Tracker) explainPoolsLocked(periods []result.Period) (list []result.Explanation) {
 	sums := map[poolCause]*poolTally{}
 	periodsOf := map[poolCause][]int{}
@@ -207,7 +214,8 @@ func (p *poolTally) describe(why poolCause) string {
 	return paragraph(full+".", p.describeThreads(why.holder), p.describeHarm())
 }
 
-// describeThreads names the holder of the most threads, and the others if it had no majority.
+// describeThreads says how many of the pools' threads a holder had. If that was at most half, it also names the
+// other holders.
 func (p *poolTally) describeThreads(holder string) string {
 	if holder == "" {
 		return ""

@@ -2,15 +2,16 @@ package holders
 
 import "slices"
 
-// roomTally sums what inspections have found on the other coordinators of the throttled loads, in the
-// bucket that was full on the throttling one.
+// roomTally records whether a load's other coordinators had a free permit when one coordinator throttled the load.
+// It compares their buckets for the same group, user or role. The counts come from inspections.
 type roomTally struct {
 	anywhere int    // anywhere counts the 429s at which some other coordinator had a free permit.
-	byNode   counts // byNode counts the 429s at which each one had.
+	byNode   counts // byNode counts, for each other coordinator, the 429s at which it had a free permit.
 }
 
-// heldElsewhere returns the permits in use in a per-node bucket, on each of some coordinators but the
-// full one. It returns nil if the full node is not among them, as when it belongs to a remote cluster.
+// heldElsewhere returns the permits in use in the node_limit bucket with the given hash, on each of the
+// coordinators except full, the node that has throttled a search. It returns nil if full is not among the
+// coordinators, as when it belongs to a remote cluster.
 func (all buckets) heldElsewhere(full string, hash uint64, coordinators []string) counts {
 	if !slices.Contains(coordinators, full) {
 		return nil
@@ -26,8 +27,8 @@ func (all buckets) heldElsewhere(full string, hash uint64, coordinators []string
 	return held
 }
 
-// findRoom returns the other coordinators that have a free permit. Each is measured against its own
-// limit, which differs while it lags.
+// findRoom returns the other coordinators that have a free permit. Each node's permits are compared with the limit
+// that this node knows, because a node that lags behind can still have an older limit.
 func (i *inspection) findRoom(view Cluster) (nodes []string) {
 	for node, held := range i.heldElsewhere {
 		if held < view.NodeLimit(node, i.group, i.by) {
@@ -51,8 +52,9 @@ func (r *roomTally) add(other roomTally) {
 	r.byNode.add(other.byNode)
 }
 
-// describe returns a sentence such as "c2 and c3 had free permits.", or "". It names the nodes that had room
-// at nearly all of the 429s. Under an even balancer the nodes take turns at being full, and none is named.
+// describe returns a sentence such as "c2 and c3 had free permits.", or "". It names the nodes that had room at
+// nearly all of the 429s. If a load is balanced evenly, the nodes take turns at being full. The sentence then says
+// only that "another coordinator" had a free permit.
 func (r *roomTally) describe(throttled int, full []string) string {
 	steady := counts{}
 	for node, n := range r.byNode {

@@ -15,14 +15,15 @@ const (
 	minBreak      = time.Second
 )
 
-// span has the first and the last of some times of the file.
+// span has the times of the first and the last of some 429s or responses, on the scenario's clock.
 type span struct{ first, last time.Duration }
 
 // spans has one span for each tally that went into a sum. A tally covers the searches that were sent between two
 // changes of the run, so the gaps between the spans show when a cause ended and came back.
 type spans []span
 
-// include adds a time to the only span of a single tally.
+// include widens the span so that it contains a time. It is only for a tally that is not a sum of others, and so
+// has at most one span.
 func (s *spans) include(at time.Duration) {
 	if len(*s) == 0 {
 		*s = spans{{at, at}}
@@ -31,7 +32,8 @@ func (s *spans) include(at time.Duration) {
 	only.first, only.last = min(only.first, at), max(only.last, at)
 }
 
-// whole returns the span that covers all others, and the sum of the breaks in it. There must be a span.
+// whole returns the span that covers all of s. breaks is the sum of the gaps between the spans that last at least
+// [minBreak]. s must not be empty.
 func (s spans) whole() (whole span, breaks time.Duration) {
 	sorted := slices.SortedFunc(slices.Values(s), func(a, b span) int { return cmp.Compare(a.first, b.first) })
 	whole = sorted[0]

@@ -8,14 +8,16 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// stall is the latest abnormal wait of a search.
+// stall is the wait, other than ordinary work, that a search is known to have had. Each permit remembers one
+// stall, so that a 429 just after a fault can still be blamed on that fault; see [permit.explain].
 type stall struct {
 	finding
-	// The search waited like this at the times first and last, and for the duration lasted in between. That
-	// can be far less than the difference, as when a slow link delays a request and then its response.
+	// first and last are the first and the last time at which the search was seen in this wait. lasted is how long
+	// it is known to have waited in between. That can be far less than last minus first, as when a slow link
+	// delays a request, and much later its response.
 	first, last time.Time
 	lasted      time.Duration
-	// The wait began no earlier than this, unless it is zero.
+	// notBefore is the earliest time at which the wait can have begun, or zero if that is unknown.
 	notBefore time.Time
 }
 
@@ -24,7 +26,8 @@ func stallBetween(f finding, first, last time.Time) stall {
 	return stall{finding: f, first: first, last: last, lasted: last.Sub(first)}
 }
 
-// extend records that an inspection has found the same wait again. The previous one was at the time before.
+// extend records that an inspection has found the same wait again. before is the time of the previous inspection.
+// The time since then counts as waiting only if the previous inspection found this wait too.
 func (s *stall) extend(before, now time.Time) {
 	if !s.last.Before(before) {
 		s.lasted += now.Sub(s.last)
@@ -32,9 +35,10 @@ func (s *stall) extend(before, now time.Time) {
 	s.last = now
 }
 
-// isMinor reports whether a fault can account for only a small part of a permit's age. That is so if the
-// fault is short, or if it caught the search just before its end. A search of many shards can meet a short
-// delay many times, so the time for which it was seen waiting counts too.
+// isMinor reports whether the stall is due to a fault that accounts for only a small part of a permit's age, which
+// is how long the permit has been held. There are two such cases. In the first, the fault delays a request only
+// briefly. A search of many shards can meet that delay many times, so the time for which it was seen waiting must
+// be short too. In the second, the permit is being released, and the wait began only just before that.
 func (s *stall) isMinor(age time.Duration, now time.Time, stillHeld bool) bool {
 	short := s.maxDelay > 0 && isSmallPart(max(s.maxDelay, s.lasted), age)
 	late := !stillHeld && isSmallPart(now.Sub(s.notBefore), age)
@@ -43,7 +47,8 @@ func (s *stall) isMinor(age time.Duration, now time.Time, stillHeld bool) bool {
 
 func isSmallPart(part, whole time.Duration) bool { return float64(part) < notable*float64(whole) }
 
-// followedBy returns the stall to remember after another one. A brief pause must not erase a long one.
+// followedBy chooses which stall to remember if next comes after s. It returns the longer one, so that a brief
+// pause does not erase a long one.
 func (s stall) followedBy(next stall) stall {
 	if s.lasted > next.lasted {
 		return s
@@ -53,11 +58,11 @@ func (s stall) followedBy(next stall) stall {
 
 // explain returns the wait to which a permit is attributed, given what an inspection has just found.
 //
-// That is normally the finding itself. But just after a fault, its victims still hold their permits: a
-// search that waited 25 s for a paused node is then doing its last few milliseconds of ordinary work,
-// queues behind the other victims, or waits for a retransmission over a link that has healed. It stays
-// attributed to the earlier wait, as long as that accounts for most of its age. Another fault only
-// takes its place if that can account for more than a small part.
+// That is normally found itself. But just after a fault, the searches that it delayed still hold their permits. A
+// search that waited 25 s for a paused node is then doing its last few milliseconds of ordinary work, or queues
+// behind the other delayed searches, or waits for a retransmission over a link that has healed. Its permit stays
+// attributed to the earlier wait, as long as that wait accounts for most of the permit's age. A new fault replaces
+// the earlier wait only if the new fault can account for more than a small part of that age.
 func (p *permit) explain(found finding, now time.Time) finding {
 	previous := &p.stall
 	ordinary := found.kind == result.WaitWork || found.kind == result.WaitRemote
@@ -93,15 +98,18 @@ func (p *permit) explain(found finding, now time.Time) finding {
 	return previous.finding
 }
 
-// creditPerAttempt bounds the work of [Tracker.Resuming]. Each attempt earns this much credit, and a look
-// at the attempts in flight costs their number. Without credit it is skipped, or else a pause that is repeated
-// thousands of times beside thousands of hanging searches would take quadratic time.
+// creditPerAttempt bounds the work of [Tracker.Resuming]. Each new attempt adds this much to [Tracker.credit], and
+// each call of Resuming subtracts the number of attempts in flight. Resuming does nothing while the credit is used
+// up. Otherwise a pause that is repeated thousands of times, while thousands of searches hang, would take
+// quadratic time.
 const creditPerAttempt = 32
 
-// Resuming must be called just before the end of a pause or a hold. The fault has made searches wait as
-// described, since the given time. Resuming records which of the searches that the node coordinates are
-// stalled by it, because their 429s only come afterwards: a paused coordinator throttles nothing until it
-// resumes, and by then every search looks like ordinary work.
+// Resuming must be called just before the end of a pause or a hold. fault is the wait that the pause or hold has
+// caused, and since is when it began. Resuming records which of the searches that fault.Node coordinates are
+// stalled by it.
+//
+// The inspection at a 429 would come too late for that. A paused coordinator throttles nothing until it resumes,
+// and by then every search seems to be doing ordinary work.
 func (t *Tracker) Resuming(fault Wait, since time.Time) {
 	if t == nil {
 		return
@@ -139,8 +147,8 @@ func (t *Tracker) Resuming(fault Wait, since time.Time) {
 	}
 }
 
-// beginLook returns an inspection of the permits of a coordinator's searches, and the IDs of its
-// attempts. It spends credit, and returns no attempts if none is left; see [creditPerAttempt].
+// beginLook returns an inspection of the permits of a coordinator's searches, and the IDs of the attempts that it
+// coordinates. It spends credit, and returns no attempts if none is left; see [creditPerAttempt].
 func (t *Tracker) beginLook(node string) (i *inspection, attempts []string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -161,7 +169,7 @@ func (t *Tracker) beginLook(node string) (i *inspection, attempts []string) {
 	return i, attempts
 }
 
-// requestsHeldAt returns the IDs of the requests that have a search at a hold.
+// requestsHeldAt returns the IDs of the requests that have a search which is stopped at the hold's step and node.
 func requestsHeldAt(hold Wait, view Cluster) (ids []string) {
 	view.Waits(nil, func(search string, wait func(coordinator string) Wait) {
 		if wait(hold.Node) == hold {

@@ -8,17 +8,20 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/searchname"
 )
 
-// With the switch count_failure=swallows_rejection, a throttled search can run after all. That shows only at
-// a later step, but its bucket's holders must be counted when it is throttled. So it is taken back afterwards.
+// With the switch count_failure=swallows_rejection, a throttled search can run after all, and then gets no 429.
+// The tracker must count a bucket's holders at the moment when a search is throttled, but only a later step shows
+// that the search runs. So every throttled search is counted as a 429 at first, and [Tracker.sawAdmitted] corrects
+// the count.
 
 // rejection is a throttled search whose attempt is still in flight.
 type rejection struct {
 	search searchID
 	tally  *tally
-	at     time.Duration // time of the file
+	at     time.Duration // when the search was throttled, on the scenario's clock
 }
 
-// sawAdmitted takes back the 429 of a search that runs although it was throttled.
+// sawAdmitted is called when a search runs. If the search was throttled before, sawAdmitted records that it got no
+// 429 after all.
 func (t *Tracker) sawAdmitted(search searchID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -33,7 +36,8 @@ func (t *Tracker) sawAdmitted(search searchID) {
 	t.attempts[id] = attempt
 }
 
-// recordRejectionTimes adds the times of the attempt's 429s to their tallies, once they can no longer be taken back.
+// recordRejectionTimes adds the times of the attempt's 429s to their tallies. It is called only when the attempt
+// or the run ends, because until then [Tracker.sawAdmitted] can still remove a 429.
 func (a trackedAttempt) recordRejectionTimes() {
 	for _, r := range a.rejections {
 		r.tally.times.include(r.at)

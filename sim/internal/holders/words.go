@@ -11,7 +11,7 @@ import (
 // maxListed is the most names or ranges of nodes that a description lists.
 const maxListed = 4
 
-// quantity returns the word for a share that is above 0.
+// quantity returns "all", "most" or "some" for a fraction that is above 0.
 func quantity(share float64) string {
 	switch {
 	case share >= 1:
@@ -22,7 +22,8 @@ func quantity(share float64) string {
 	return "some"
 }
 
-// qualified puts "mostly" or "partly" before a text, unless the text is true of nearly the whole.
+// qualified puts "mostly" or "partly" before a text that is true of the given fraction of the permits. It leaves
+// the text as it is if the fraction is close to 1.
 func qualified(text string, share float64) string {
 	switch {
 	case share > 1-notable:
@@ -33,7 +34,8 @@ func qualified(text string, share float64) string {
 	return "partly " + text
 }
 
-// sentenceFor returns a sentence about a fact that held at a share of the 429s, or "" if there is no fact.
+// sentenceFor returns a sentence such as "For most of these 429s, <fact>." share is the fraction of the 429s for
+// which the fact was true. The result is "" if fact is "".
 func sentenceFor(share float64, fact string) string {
 	switch {
 	case fact == "":
@@ -49,7 +51,8 @@ func paragraph(sentences ...string) string {
 	return strings.Join(slices.DeleteFunc(sentences, func(s string) bool { return s == "" }), " ")
 }
 
-// capitalized returns a text that begins with one of our own words, as the start of a sentence.
+// capitalized converts the first letter of a text to upper case. The text must begin with an ASCII word of this
+// package, and not with a name that a user has chosen.
 func capitalized(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
 
 // label returns a holder's kind and name, such as `load "burst"` or `search "first"`.
