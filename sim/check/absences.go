@@ -7,8 +7,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/history"
 )
 
-// absences records when each node was first absent from the cluster. A node is absent before it joins, when it stops
-// or stalls, and when OpenSearch's failure detection declares it dead. A second process with its name counts too.
+// absences records when each node was first absent from the cluster. A node is absent before it joins, when it
+// stops or stalls, and when OpenSearch's failure detection declares it dead. A restart, or the start of a second
+// process with the node's name, also counts as an absence.
 //
 // An absence is never forgotten. Most nodes learn of a return by gossip, so faults on other nodes can hold up that news
 // for any length of time. The zero value is ready to use.
@@ -20,7 +21,7 @@ type absences struct {
 // observe records an event that shows a node's absence, and ignores other events.
 func (a *absences) observe(e *history.Event, at time.Duration) {
 	switch e.Kind {
-	case history.NodeStarted: // A first start is no absence, since the initial nodes know of each other.
+	case history.NodeStarted: // A first start is not an absence, since the initial nodes know of each other.
 		if slices.Contains(a.started, e.Node) {
 			a.add(e.Node, at)
 		} else {
@@ -44,8 +45,8 @@ func (a *absences) add(node string, at time.Duration) {
 	}
 }
 
-// wasAbsent reports whether a node has been absent at any time up to t. Like a fault, an absence can take effect up to
-// a second before its event.
+// wasAbsent reports whether a node has been absent at any time up to t. It also counts an absence that was
+// recorded up to a second after t, because an absence can take effect before its event is recorded.
 func (a *absences) wasAbsent(node string, t time.Duration) bool {
 	first, known := a.first[node]
 	return known && first <= t+time.Second

@@ -6,15 +6,16 @@ import (
 	"github.com/wlmsim/wlmsim/sim/history"
 )
 
-// These constants say how long an excuse outlasts its cause; docs/reference/checks.md has the table.
-// They are allowances, not timeouts of the nodes. One that is too short fails a correct cluster, and one that
-// is too long lets a new bug pass as a known one.
+// These constants say for how long a disruption, such as a crash, still excuses a violation after the disruption
+// itself is over; docs/reference/checks.md has the table. They are tolerances of the checks, not timeouts of the
+// nodes. If a bound is too short, a correct cluster fails. If it is too long, a new bug passes as a known one.
 const (
 	// joinBound applies after a node has started. It allows for an election and for the publication
 	// of a new cluster state.
 	joinBound = 10 * time.Second
-	// removalBound applies after a node has stopped, which the others notice at their next dial. If
-	// a fault hides that, the removal takes longer, but that fault's [recoveryBound] then applies.
+	// removalBound applies after a node has stopped, which the other nodes notice when they next try to connect to
+	// it. If a fault hides the stop from them, the removal takes longer, but that fault's [recoveryBound] then
+	// applies.
 	removalBound = 30 * time.Second
 	// recoveryBound applies after a fault has ended. It allows for a node to be removed from the
 	// cluster and to join it again.
@@ -24,9 +25,10 @@ const (
 	reconnectBound = 2 * recoveryBound
 )
 
-// An allowance is the time that a cluster gets to recover from something. It is a countdown that can be suspended: a
-// node that joins with a registration lag of 3 s spends 30 s on ten versions, which must not use up its [joinBound].
-// The zero value has run out.
+// An allowance is the time that a cluster gets to recover from a disruption. It is a countdown that stands still
+// while "cluster.delays" holds up a change of members. For example, a joining node that is delayed by 3 s for each
+// cluster state needs 30 s to apply ten versions. That time must not use up its [joinBound]. The zero value has
+// run out.
 type allowance struct {
 	resumes time.Duration // The countdown stands still until this time.
 	ends    time.Duration
@@ -34,8 +36,8 @@ type allowance struct {
 
 func (a *allowance) lastsPast(t time.Duration) bool { return a.ends > t }
 
-// suspend stops the countdown for the delay of a [history.MembersDelayed] event, unless it has run out. Delays that
-// overlap count once.
+// suspend stops the countdown for as long as the delay that a [history.MembersDelayed] event announces. It does
+// nothing if the countdown has run out. If delays overlap, the common time is added only once.
 func (a *allowance) suspend(delayed *history.Event) {
 	until := delayed.At + delayed.Fault.Latency
 	if a.lastsPast(delayed.At) && until > a.resumes {
@@ -51,7 +53,7 @@ type faultPeriod struct {
 	recovery allowance
 }
 
-// observe counts a fault that begins or ends. recovery applies if it ends.
+// observe counts a fault that begins or ends. If the fault ends, recovery becomes the period's time to recover.
 func (p *faultPeriod) observe(e *history.Event, recovery allowance) {
 	if e.Kind == history.FaultBegin {
 		p.active++

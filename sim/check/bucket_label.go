@@ -14,9 +14,11 @@ const maxBucketPrincipals = 3
 // bucketLabel names a bucket in a message: "group g, user U", or only "group g" for the bucket of a whole group.
 // U is the hash that stands for the user in events. The run, which has sent the searches, replaces it with the name.
 //
-// The name is looked up only when it is printed, because only the first violation of an invariant is.
+// The bucket's user or role is looked up only when the label is printed. Most labels are never printed, because a
+// message has only the first violation of an invariant.
 type bucketLabel struct {
-	// requests knows whose searches have requested each bucket, unless the run does not check buckets_distinct.
+	// requests is the check that records which users or roles have requested each bucket. It has no records if the
+	// run does not check buckets_distinct, and the label then shows the bucket's hash.
 	requests    *bucketsDistinct
 	coordinator incarnation
 	hash        uint64

@@ -2,14 +2,14 @@ package check
 
 import "slices"
 
-// countedBucket has the permits of one shared bucket that were granted and not yet freed. It is indexed so
-// that a request for a permit need not visit those of running searches, of which there may be thousands.
-// The zero value can be read, and is empty.
+// countedBucket has the permits of one shared bucket that were granted and not yet freed. It keeps the unused
+// permits apart, so that checking a request for a permit need not visit the permits of running searches, of which
+// there may be thousands. The zero value can be read, and is empty.
 type countedBucket struct {
 	// bySearch has all permits, oldest first. Successive searches can have the same name.
 	bySearch map[request][]*countedPermit
-	// A permit is in unused if its search has ended or its coordinator has died, and otherwise in inUse.
-	// The keys are their numbers.
+	// A permit is in unused if its search has ended or its coordinator has died, and otherwise in inUse. The key
+	// of both maps is [countedPermit.number].
 	inUse, unused map[int]*countedPermit
 }
 
@@ -27,7 +27,7 @@ func (b countedBucket) add(p *countedPermit) {
 	b.reindex(p)
 }
 
-// reindex must be called after a permit was marked as ended or orphaned.
+// reindex moves a permit from inUse to unused. It must be called after the permit was marked as ended or orphaned.
 func (b countedBucket) reindex(p *countedPermit) {
 	if p.ended || p.orphaned {
 		delete(b.inUse, p.number)

@@ -17,7 +17,7 @@ import (
 // and could hide its data races from the race detector.
 type limiterGrants struct {
 	model *model
-	// clock counts the observed events. It orders those that have the same timestamp.
+	// clock counts the observed events. Unlike their timestamps, it gives all events a strict order.
 	clock   uint64
 	nodes   map[incarnation]*visibleStates
 	waiting map[limiterCaller]*limiterWait
@@ -25,8 +25,9 @@ type limiterGrants struct {
 	holders map[bucket]map[string][]limiterGrant
 }
 
-// visibleStates is the range of a node's cluster states that its limiter can know of, from a
-// caller or a listener. first is nil if the node has no [Witness].
+// visibleStates is the range of a node's cluster states that its limiter can know of, either from a search that
+// requests a permit or as a cluster state listener. The range begins with the state first, and ends with the
+// version newest. first is nil if the node has no [Witness].
 type visibleStates struct {
 	first  *version
 	newest uint64
@@ -37,8 +38,9 @@ type visibleStates struct {
 	notifiedAt                time.Duration
 }
 
-// oldestInForce returns the oldest version on which a grant may rest. A grant is reported a few steps after
-// it was made, so a state still counts at the instant at which the listeners have seen its successor.
+// oldestInForce returns the oldest cluster state version whose limit may justify a grant that is reported now. A
+// grant is reported a few steps after it was made. So if the listeners have seen a new version at this very
+// timestamp, the version before it still counts.
 func (s *visibleStates) oldestInForce(now time.Duration) uint64 {
 	if now > s.notifiedAt {
 		return s.notified
@@ -52,8 +54,8 @@ type limiterCaller struct {
 	search string
 }
 
-// limiterWait counts the undecided searches of one name. They cannot be told apart, so all of them count
-// as waiting since the first.
+// limiterWait counts the searches with one name that are waiting for the limiter's decision. They cannot be told
+// apart, so all of them count as waiting since the first of them began.
 type limiterWait struct {
 	searches int
 	since    uint64

@@ -14,9 +14,9 @@ import (
 // panickedIn returns the place of a panic, as ", in dir/file.go:line", or "" if it finds none.
 // stack is the stack trace taken in the deferred function that recovered.
 //
-// The place is the user's innermost line, or without one the innermost line outside the standard
-// library. If the user's line has called wlmsim or a library, and that has panicked, the mistake can be
-// in either. The other line then follows in parentheses.
+// The place is the innermost line of the user's own code. If the stack has no such line, it is the innermost line
+// outside the standard library. If the user's line has called wlmsim or a library, and the panic was raised there,
+// the mistake can be on either side. The line that raised the panic then follows in parentheses.
 func panickedIn(stack string) string {
 	frames := slices.DeleteFunc(framesBelowPanic(stack), func(f runtime.Frame) bool { return stackframe.OriginOf(f) == stackframe.Standard })
 	if len(frames) == 0 {
@@ -37,8 +37,9 @@ func panickedIn(stack string) string {
 // the file with its line. It does not match the final "created by", which has no arguments.
 var stackFrame = regexp.MustCompile(`(?m)^(\S+)\(.*\)\n\t(.+):(\d+)(?: .*)?$`)
 
-// framesBelowPanic returns the calls that led to the first panic in a stack trace, innermost first. A
-// deferred function that panics again, like that of sync.OnceFunc, is above it in the trace.
+// framesBelowPanic returns the calls that led to the first panic in a stack trace, innermost first. A trace has
+// several panics if a deferred function panics again, as that of sync.OnceFunc does. The first panic is then the
+// last one in the text.
 func framesBelowPanic(stack string) (frames []runtime.Frame) {
 	at := strings.LastIndex(stack, "\npanic(")
 	if at < 0 {

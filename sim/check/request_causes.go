@@ -13,16 +13,19 @@ type failedRequest struct {
 	sentAt, failedAt time.Duration
 }
 
-// requestCauses tells whether a failed request has a cause at its own two nodes. Without it, a slow disk on an unused
-// coordinator would excuse a broken owner, since the other excuses hold for the whole cluster.
+// requestCauses tells whether a failed request has a cause that affects its sender, its receiver or the link
+// between them. The other excuses hold for the whole cluster. Without this type, a slow disk on an unused
+// coordinator would therefore excuse the failures of a broken owner.
 //
-// A check must use it only to narrow an excuse that has its own beginning and end. It cannot be an excuse by itself,
-// because it never forgets an absence, and because it believes the failure detection of the nodes under test.
+// A check must use requestCauses only as an extra condition for an excuse that has its own beginning and end. On
+// its own it would excuse too much, because it never forgets an absence, and because it believes the failure
+// detection of the nodes under test.
 //
 // model.mu guards all fields.
 type requestCauses struct {
-	// everywhere is true if every request has a cause. That is so if the scenario's own network or delays can break
-	// contact, and in a live run. It is also so once an exploration has let time pass while it held messages.
+	// everywhere is true if every request has a cause. That is so if the scenario's own network or delays can make
+	// requests fail (see [canBreakContact]), and in a live run. It is also so once an exploration has let time
+	// pass while it held messages.
 	everywhere bool
 	// faults has the injected faults for which [canBreakContact] is true.
 	faults   outages

@@ -67,7 +67,7 @@ func (c *statesEqual) Finish(f *Facts) Result {
 		c.notChecked("the nodes' states were not read")
 	case f.Settle == nil:
 		c.notChecked("the run did not wait for the cluster to settle")
-	case len(f.States) == 1 && c.exercised: // Comparisons during the run are too few for a pass.
+	case len(f.States) == 1 && c.exercised: // The few comparisons made during the run do not justify a pass.
 		c.notChecked("only one node is left")
 	case len(f.States) == 1: // There is nothing to compare, so the check is idle.
 	case f.Settle.Err != nil:

@@ -16,15 +16,16 @@ type vocabulary struct {
 	attributes []cluster.Attribute
 }
 
-// implemented is deliberately not derived from the tables that the nodes use. Add a key or an attribute
-// here once decision.go and the checks in [readsSettings] know what it means.
+// implemented lists the keys and attributes that the checks know. It is deliberately not derived from the tables
+// that the nodes use, so that a new setting makes the checks inconclusive instead of being ignored. Add a key or
+// an attribute here once decision.go and the checks in [readsSettings] know what it means.
 var implemented = vocabulary{
 	keys:       []string{"attribute", "by", "node_limit", "shared_limit"},
 	attributes: []cluster.Attribute{cluster.ByGroup, cluster.ByUsername, cluster.ByRole},
 }
 
-// readsSettings lists the invariants whose checks conclude from a group's throttling what a node must do.
-// Beside a setting that they do not know, they could fail a correct node, or pass a wrong one.
+// readsSettings lists the invariants whose checks use a group's throttling settings to decide what a node must do.
+// If a group has a setting that these checks do not know, they could fail a correct node, or pass a wrong one.
 var readsSettings = []scenario.Invariant{
 	scenario.PermitsBounded, scenario.PermitsRequired, scenario.RejectionJustified, scenario.BucketsDistinct,
 	scenario.AdmissionMatches, scenario.GrantsMatch, scenario.StatsMatch,

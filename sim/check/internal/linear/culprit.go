@@ -51,12 +51,12 @@ func (h History) until(at time.Duration) History {
 	return h
 }
 
-// WritesAround returns the writes to the group whose effect the result of [History.Culprit] could have seen, in
-// the order of their requests.
+// WritesAround returns the writes to the group whose effects culprit could have seen, in the order of their
+// requests. culprit is the result of [History.Culprit].
 //
-// The result has the writes that overlap it, and the earlier ones that no successful write has certainly
-// replaced. A write with an unknown outcome overlaps everything after it. One that failed counts too, since the
-// bug can be that it took effect.
+// The result has the writes that overlap culprit, and the earlier writes that no successful write has certainly
+// replaced. A write with an unknown outcome overlaps everything after it. A write that failed is included too,
+// since the bug can be that it took effect anyway.
 func (h History) WritesAround(culprit *GroupOperation) (writes []*GroupOperation) {
 	replacedBefore := time.Duration(-1)
 	for i := range h.all {

@@ -80,8 +80,9 @@ type History struct {
 	all  []Operation      // the list from which ops was taken
 }
 
-// HistoryOf returns the history of the group with a name. A read of all groups counts as a read of each. A write
-// that failed for a reason other than its own name, such as too many groups, changed nothing and is left out.
+// HistoryOf returns the history of the group with a name. A read of all groups counts as a read of each. A failed
+// write is included if its error shows that the group did or did not exist. After any other definite failure, such
+// as too many groups, the write changed nothing and is left out.
 func HistoryOf(name string, ops []Operation) History {
 	return History{name: name, ops: operationsOn(name, ops), all: ops}
 }

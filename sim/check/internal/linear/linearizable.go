@@ -10,9 +10,11 @@ import (
 
 // Budget bounds the work of the searches. A step is one attempt to apply a write; reads do not count.
 type Budget struct {
-	// Steps is what is left for the full search. Each history uses up what it needs.
+	// Steps is the number of steps left for the full backtracking search. All histories share it, and each
+	// subtracts the steps that it uses.
 	Steps int
-	// ListedOrderSteps is what each history gets besides, to try its writes in the order in which they were listed.
+	// ListedOrderSteps is the number of extra steps that each history gets for a first search, which tries its
+	// writes in the order in which they were listed.
 	ListedOrderSteps int
 }
 
@@ -44,12 +46,12 @@ func (h History) explainedByCallOrder() bool {
 	return true
 }
 
-// explainedByListedOrder searches briefly for a valid order, trying the writes as they were listed.
-// It is for writes of unknown outcome: a deposed leader loses all that wait for it, and the full search would try
-// every subset of them before it left them all out.
+// explainedByListedOrder searches briefly for a valid order, trying the writes as they were listed. It helps with
+// writes of unknown outcome. When a leader is deposed, all writes that are waiting for it are lost. The full
+// search would try every subset of those writes before it tried leaving them all out.
 //
-// The list is only a hint, since each order is checked against the responses. A bad hint must not make the
-// full search inconclusive, so this one has its own steps.
+// The list is only a hint, since each order is checked against the responses. A bad hint must not make the full
+// search inconclusive, so this search has its own budget of steps.
 func (h History) explainedByListedOrder(steps int) bool {
 	if !slices.ContainsFunc(h.ops, func(s GroupOperation) bool { return s.outcome == outcomeUnknown }) {
 		return false

@@ -39,17 +39,19 @@ type linearization struct {
 	deadEnds map[string][]*cluster.Group // For a value of placed, these states lead to no valid order.
 }
 
-// readResult is a state of the group that reads have seen. They share it, so that a pending read can be
-// compared with the state after every write by comparing two pointers.
+// readResult is a state of the group that reads have seen. All reads that saw the same state share one readResult.
+// After each write, a pending read can then be compared with the group's state by comparing two pointers.
 type readResult struct {
 	group    *cluster.Group
 	unplaced int // This counts the unplaced reads with this result.
-	// writes has the indices of the writes that may produce this state. It is nil until rule 2 needs it.
+	// writes has the indices of the writes that may produce this state. It is nil until [linearization.canRestore]
+	// needs it.
 	writes []int
 }
 
-// revision is the part of a group's state that the last write alone determines. Writes in the same
-// millisecond give different states the same revision.
+// revision is the part of a group's state that depends only on the last write: whether the group exists, and its
+// time of update. It links a read to the writes that can have produced its result. Two writes in the same
+// millisecond have the same revision, even if they produce different states.
 type revision struct {
 	exists    bool
 	updatedAt int64
@@ -149,9 +151,10 @@ func (l *linearization) complete(now groupState) bool {
 	return false
 }
 
-// canRestore reports whether an unplaced write may bring back the current state, whose reads have the
-// given result. An update only overwrites fields, so it can produce a state only if it leaves that state
-// unchanged. Any creation or deletion with the right revision counts.
+// canRestore reports whether an unplaced write may bring back the current state after another write has replaced
+// it. seen is the result of the reads that saw the current state. An update only overwrites fields, so it can
+// produce this state only if applying it to this state changes nothing. Any creation or deletion with the right
+// revision is assumed to be able to produce it.
 func (l *linearization) canRestore(seen *readResult, now groupState) bool {
 	if seen.writes == nil {
 		seen.writes = []int{}
@@ -185,9 +188,10 @@ func (l *linearization) completeWithWrite(now groupState) bool {
 	return false
 }
 
-// nextWrites returns the writes that may come next, the most promising first. That is the order of their
-// requests, except that successful writes keep the order in which they were listed. A run lists them as
-// they were committed, which differs after a pause of the leader. A wrong order here only costs steps.
+// nextWrites returns the writes that may come next, the most promising first. That is the order of their requests,
+// except that successful writes keep the order in which they were listed. A run lists the writes in the order of
+// their commits, which can differ from the order of their requests after a pause of the leader. A wrong order here
+// only costs steps.
 func (l *linearization) nextWrites() (writes []int) {
 	var committed []int
 	for i, s := range l.candidates() {
@@ -214,8 +218,9 @@ func (l *linearization) nextWrites() (writes []int) {
 	return writes
 }
 
-// candidates iterates over the unplaced operations that may come next, because no other one returned
-// before their request. If the caller places one, those that only it held back follow in the same pass.
+// candidates iterates over the unplaced operations that may come next. An operation may come next if no other
+// unplaced operation returned before its request. If the caller places an operation during the iteration, the
+// iteration goes on to those that had to wait only for that operation.
 func (l *linearization) candidates() iter.Seq2[int, *GroupOperation] {
 	return func(yield func(int, *GroupOperation) bool) {
 		firstReturn := forever

@@ -2,8 +2,9 @@ package linear
 
 import "time"
 
-// hasStaleRead reports whether a read has seen a revision that did not exist yet, or that was replaced for good
-// before its request. That needs no search, which would first try every order of any earlier concurrent writes.
+// hasStaleRead reports whether a read has seen a [revision] that did not exist yet, or that had been replaced for
+// good before the read's request. Such a history is not linearizable. The backtracking search would find that too,
+// but only after it had tried every order of the earlier concurrent writes.
 func hasStaleRead(history []GroupOperation) bool {
 	writes := map[revision][]*GroupOperation{{}: {initialAbsence()}}
 	reads := map[revision][]*GroupOperation{}
@@ -23,14 +24,16 @@ func hasStaleRead(history []GroupOperation) bool {
 	return false
 }
 
-// initialAbsence stands for a write that has removed the group before the run.
+// initialAbsence returns an imaginary write that deleted the group before the run. It explains the reads that find
+// no group before the group's first creation.
 func initialAbsence() *GroupOperation {
 	return &GroupOperation{Operation: &Operation{Call: -forever, Return: -forever}}
 }
 
 // anyIsStale is [hasStaleRead] for the reads of one revision, given the writes that can produce it.
 func anyIsStale(history []GroupOperation, reads, writes []*GroupOperation) bool {
-	// A revision with only one write was produced before any of its reads returned.
+	// If only one write can produce the revision, that write had taken effect by the time the first of the reads
+	// returned.
 	firstSeen := forever
 	if len(writes) == 1 {
 		for _, read := range reads {
@@ -66,8 +69,9 @@ func lastProduced(writes []*GroupOperation, read *GroupOperation) (at time.Durat
 	return at, possible
 }
 
-// replacedBy returns the earliest response of an operation that began after a time and shows another
-// revision than old, or forever if there is none.
+// replacedBy returns a time by which the revision old had certainly been replaced. That is the earliest response
+// of a successful operation that began later than after, and that saw or produced another revision. The result is
+// [forever] if there is no such operation.
 func replacedBy(history []GroupOperation, old revision, after time.Duration) time.Duration {
 	earliest := forever
 	for i := 0; i < len(history) && history[i].Call < earliest; i++ {
