@@ -15,8 +15,8 @@ type Difference struct {
 	A, B   *Event  // the different events; nil if a history has ended
 }
 
-// FirstDifference compares all fields of all events. It returns nil if the histories
-// are equal.
+// FirstDifference returns the first place at which two histories differ, or nil if they are equal. It ignores
+// [Event.Values], and also [Event.Fault] if either event's fault has no kind.
 func FirstDifference(a, b []Event) *Difference {
 	n := min(len(a), len(b))
 	i := 0
@@ -36,7 +36,8 @@ func FirstDifference(a, b []Event) *Difference {
 	return d
 }
 
-// same allows for a history from a release that did not record [Event.Fault].
+// same reports whether two events are equal. It compares their faults only if both have a kind, because a history
+// from an old release has no [Event.Fault].
 func same(a, b Event) bool {
 	if a.Fault.Kind == "" || b.Fault.Kind == "" {
 		a.Fault = b.Fault

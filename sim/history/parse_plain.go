@@ -6,14 +6,15 @@ import (
 	"time"
 )
 
-// plainLine reads the fields of an event's line from left to right. A report reads each history that it
-// shows, and package json is slow for so many lines.
+// plainLine reads the fields of an event's line from left to right. It exists for speed: a report reads every
+// history that it shows, and package json is slow for so many lines.
 //
 // It understands only the usual line, which has no fault and no escaped character. It validates nothing: the
 // caller must check that writing the event gives the same line.
 type plainLine struct{ rest string }
 
-// parsePlain returns the event of a usual line, and the value of its key "life".
+// parsePlain returns the event of a line that [plainLine] understands, and the value of its key "life". For any
+// other line, the result is wrong or incomplete.
 func parsePlain(line []byte) (e Event, life int) {
 	p := plainLine{string(line)}
 	e.At = time.Duration(p.number(`{"at":`))

@@ -7,19 +7,20 @@ import (
 	"strings"
 )
 
-// PrincipalKey returns a key for a principal that does not contain its names. It has a
-// hash of the user and one of the role that is charged, which is the first role that is
-// not empty. Each is "-" if there is none. Different names have different hashes,
-// except with a probability of 1 in 2^64. Marks after a hash show characters that some
-// versions of the throttle treat specially. Hashing takes time, so keep the key if a
-// principal sends many searches.
+// PrincipalKey returns a key that stands for a user and its roles in events, without containing their names. The
+// key has the form USER/ROLE. USER is a hash of the user's name, and ROLE is a hash of the first role that is not
+// empty. Each part is "-" if there is no such name. Different names have different hashes, except with a
+// probability of 1 in 2^64.
+//
+// A hash is followed by a mark, such as [MarkComma], if the name has a character that some versions of the
+// throttle treat specially. Hashing takes time, so keep the key if a principal sends many searches.
 func PrincipalKey(user string, roles []string) string {
 	firstNonEmptyRole := cmp.Or(roles...)
 	return nameKey(user) + "/" + nameKey(firstNonEmptyRole)
 }
 
-// SplitPrincipal returns the two parts of a principal's key, with "" for "-". It
-// returns ok false if s is not a key.
+// SplitPrincipal splits a [PrincipalKey] into its parts for the user and the role. A part is "" if the principal
+// has no such name. ok is false if s is not such a key.
 func SplitPrincipal(s string) (user, role string, ok bool) {
 	user, role, ok = strings.Cut(s, "/")
 	if !ok || !isNameKey(user) || !isNameKey(role) {
@@ -28,7 +29,7 @@ func SplitPrincipal(s string) (user, role string, ok bool) {
 	return strings.TrimPrefix(user, "-"), strings.TrimPrefix(role, "-"), true
 }
 
-// Marks of a name. A key has them in this order.
+// These marks follow the hash of a name in a [PrincipalKey], in this order, if the name has certain characters.
 const (
 	MarkComma     = "," // the name has a comma
 	MarkSeparator = "^" // the name has a U+001F
