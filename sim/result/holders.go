@@ -2,8 +2,8 @@ package result
 
 import "github.com/wlmsim/wlmsim/cluster"
 
-// Explanation sums the [FullBucket] entries of all periods that differ only in their numbers, or
-// describes a full search pool.
+// Explanation describes one cause of 429s over a whole run. It either describes a full search pool, or sums the
+// [FullBucket] entries of all periods that differ only in their numbers.
 type Explanation struct {
 	From        float64 `json:"from"` // start of the first period covered
 	To          float64 `json:"to"`   // end of the last period covered
@@ -14,12 +14,12 @@ type Explanation struct {
 	// Until is when the last 429 came, if that was after To: a search counts for the period in which it was
 	// first sent, also if it is retried or held up. Otherwise Until is 0.
 	Until float64 `json:"until,omitempty"`
-	// First and Last are the times of the first and the last 429. For a full pool that caused none, they are
-	// those of the responses that it affected. They are nil in a result of release 0.6.0 or earlier.
+	// First and Last are the times of the first and the last 429. If a full pool caused no 429, they are the times
+	// of the first and the last response that it affected. They are nil in a result of release 0.6.0 or earlier.
 	First *float64 `json:"first,omitempty"`
 	Last  *float64 `json:"last,omitempty"`
-	// After names the steps that opened the period in which First lies, such as "crash of d2", or is "".
-	// They need not be the cause.
+	// After names the steps that began the period in which the first 429 came, such as "crash of d2", or is "".
+	// Those steps need not be the cause of the 429s.
 	After string `json:"after,omitempty"`
 	// Intermittent means that the 429s stopped and came back in a later period, with breaks of over a quarter
 	// of the time from First to Last. Breaks within one period may go unnoticed.
@@ -27,23 +27,23 @@ type Explanation struct {
 }
 
 // FullBucket explains the 429s that one group had for one cause and limit in a [Period]. Its values are taken at
-// the moments of these 429s, and each 429 has the same weight. If the group has several buckets, on
-// different nodes or for different users, each 429 contributes those that were full for it.
+// the moments of these 429s, and each 429 has the same weight. If the group has several buckets, on different
+// nodes or for different users, each 429 contributes only the buckets that were full for that search.
 type FullBucket struct {
 	Description string            `json:"description"` // a description of the limit and the largest holder
 	Group       string            `json:"group"`
 	By          cluster.Attribute `json:"by"`
 	Cause       string            `json:"cause"`     // node_limit, shared_limit or owner_unavailable
 	Throttled   int               `json:"throttled"` // throttled attempts, including those that were retried
-	// Inspected is the number of 429s at which the waits, the principal and the owner's state were
-	// looked up. If it is less than Throttled, these are from a sample.
+	// Inspected is the number of 429s at which the waits, the principal and the owner's state were looked up. If
+	// it is less than Throttled, those values come from a sample.
 	Inspected int `json:"inspected"`
 
 	Principal       string `json:"principal,omitempty"`        // the most throttled user or role
 	OtherPrincipals bool   `json:"other_principals,omitempty"` // true if other users or roles were throttled too
 
-	// Nodes has the coordinators whose own bucket was full, and Owners the owners of the shared bucket.
-	// Both leave out a node with less than a quarter of the 429s of the top one.
+	// Nodes has the coordinators whose own bucket was full, and Owners the owners of the shared bucket. Each list
+	// omits a node that had less than a quarter as many 429s as the node with the most.
 	Nodes      []string `json:"nodes,omitempty"`
 	Owners     []string `json:"owners,omitempty"`
 	OwnerState string   `json:"owner_state,omitempty"` // the reason why the owner was unavailable, such as "paused"
@@ -71,17 +71,18 @@ type Holder struct {
 // Wait is what some of a [Holder]'s searches were waiting for.
 type Wait struct {
 	Kind WaitKind `json:"kind"`
-	// Detail is the step of a hold. For a silent node or a queue, it is the fault that affects the node,
-	// such as "paused", or "" if there is none. For a backlog, it is "paused" or the step of a hold.
+	// Detail depends on Kind. For [WaitHold], it is the named step at which the searches were delayed. For
+	// [WaitSilent] and [WaitQueue], it is the fault that affects the node, such as "paused", or "" if there is
+	// none. For [WaitBacklog], it is "paused", or the named step at which the searches piled up.
 	Detail  string   `json:"detail,omitempty"`
-	Nodes   []string `json:"nodes,omitempty"` // A remote cluster is named by its alias.
+	Nodes   []string `json:"nodes,omitempty"` // the nodes that the searches waited for, or the aliases of remote clusters
 	Share   float64  `json:"share"`           // fraction of the holder's permits with this wait
 	Longest float64  `json:"longest"`         // [Holder.Longest] for the permits with this wait
 	// CutShort is set if a search that a fault had blocked still held its permit when the next fault began.
 	// Longest is then only a lower bound.
 	CutShort bool `json:"cut_short,omitempty"`
-	// For a queue, ThreadHolder is the load or search step that had the most threads of these nodes, and
-	// ThreadShare is its part of them.
+	// For [WaitQueue], ThreadHolder is the load or search step that occupied the most search threads on Nodes, and
+	// ThreadShare is its fraction of the busy threads.
 	ThreadHolder string  `json:"thread_holder,omitempty"`
 	ThreadShare  float64 `json:"thread_share,omitempty"`
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/check"
 )
 
-// IdleInvariants returns the invariants that had nothing to check in some result, and that are
-// passed or not checked in all others. Comparisons leave them out.
+// IdleInvariants returns the invariants that a comparison of these results leaves out. Such an invariant had
+// nothing to check in at least one result, and its verdict is passed or not checked in all the others.
 func IdleInvariants(results ...*Result) map[string]bool {
 	idle, notable := map[string]bool{}, map[string]bool{}
 	for _, r := range results {

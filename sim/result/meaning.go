@@ -2,7 +2,7 @@ package result
 
 import "regexp"
 
-// meanings has words for parts of expressions that results often show.
+// meanings has plain descriptions for the parts of scenario expressions that results often show.
 var meanings = []struct {
 	part  *regexp.Regexp
 	words string
@@ -27,8 +27,8 @@ var meanings = []struct {
 	{regexp.MustCompile(`\bpermits\.(\w+)\.peak`), `peak permits of group "$1"`},
 }
 
-// InWords returns an expression, or a message with one, with its usual parts in words:
-// "p99 latency of quiet" for load.quiet.latency.p99.
+// InWords replaces the common parts of a scenario expression with plain words. For example, load.quiet.latency.p99
+// becomes "p99 latency of quiet". text can also be a message that contains an expression.
 func InWords(text string) string {
 	for _, m := range meanings {
 		text = m.part.ReplaceAllString(text, m.words)

@@ -15,7 +15,8 @@ type Value struct {
 	Value any
 }
 
-// Observed is the observed values in the order of the file; in JSON, one object.
+// Observed has the values that an exploration observed in one schedule, in the order of the scenario file. In JSON
+// it is one object.
 type Observed []Value
 
 // String returns the values in one line, such as "first 200, second 429".
@@ -72,7 +73,7 @@ func (o *Observed) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// number returns an int if it is one.
+// number returns n as an int if it is an integer, and otherwise as a float64.
 func number(n json.Number) (any, error) {
 	if i, err := n.Int64(); err == nil {
 		return int(i), nil
