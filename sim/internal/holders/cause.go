@@ -74,7 +74,7 @@ func (all causes) explanations(periods []result.Period) (list []result.Explanati
 			From: periods[c.first].From, To: periods[c.last].To, Throttled: b.Throttled, Description: b.Description,
 			Until: overrun(times.last, periods[c.last].To),
 		}
-		c.sum.times.date(&e)
+		c.sum.times.setTimes(&e)
 		list = append(list, e)
 	}
 	return list

@@ -189,9 +189,9 @@ func (t *Tracker) explainPoolsLocked(periods []result.Period) (list []result.Exp
 			Until: overrun(sum.latest, periods[last].To),
 		}
 		if sum.rejected > 0 {
-			sum.rejectedAt.date(&e)
+			sum.rejectedAt.setTimes(&e)
 		} else {
-			sum.harmedAt.date(&e)
+			sum.harmedAt.setTimes(&e)
 		}
 		list = append(list, e)
 	}

@@ -46,8 +46,8 @@ func (s spans) whole() (whole span, breaks time.Duration) {
 	return whole, breaks
 }
 
-// date sets the fields of an explanation that say when its 429s came.
-func (s spans) date(e *result.Explanation) {
+// setTimes sets the fields of an explanation that say when its 429s came.
+func (s spans) setTimes(e *result.Explanation) {
 	whole, breaks := s.whole()
 	e.First, e.Last = new(whole.first.Seconds()), new(whole.last.Seconds())
 	e.Intermittent = breaks.Seconds() > minBreakShare*(whole.last-whole.first).Seconds()
