@@ -23,8 +23,9 @@ func (c *checker) nodeOrOwner(path, name string, words ...string) {
 	}
 }
 
-// checkBucket returns an error if a group never has a shared bucket of this form. Steps can change a
-// group, so whether it has one when the fault begins is only known during the run.
+// checkBucket returns an error if no definition of b's group could have the shared bucket b, for example because
+// the group never has a shared_limit. Steps can change a group, so only a run can tell whether the bucket exists
+// when the fault begins.
 func (c *checker) checkBucket(b bucketowner.Bucket) (err error) {
 	sharedLimit := 0
 	var attributes []cluster.Attribute
@@ -32,7 +33,8 @@ func (c *checker) checkBucket(b bucketowner.Bucket) (err error) {
 		sharedLimit = max(sharedLimit, int(g.SharedLimit))
 		attributes = append(attributes, g.By)
 	}
-	// The attributes are tried in sorted order, so that the last error is about one that is set.
+	// Sort the values of "by", so that the unset ones come first. Only the last error is returned, and it should
+	// be about a value that the file sets.
 	slices.Sort(attributes)
 	for _, by := range attributes {
 		if err = b.Check(by, sharedLimit); err == nil {

@@ -1,8 +1,8 @@
 package scenario
 
-// Doubt is a guess of wlmsim import that a log can neither confirm nor refute, such as which
-// loggers log searches. It says how the load would be wrong. What that does to a limit depends on
-// the goal, so wlmsim size adds it.
+// Doubt is a guess that wlmsim import had to make because the log does not settle it, such as which loggers log
+// searches. It says whether a wrong guess would make the load too low or too high. The effect on a recommended
+// limit depends on the sizing goal, so wlmsim size supplies that part; see [Doubt.Describe].
 type Doubt struct {
 	// Text says what the import guessed, and how to settle the doubt.
 	Text string `yaml:"text" jsonschema:"required"`
@@ -14,8 +14,8 @@ type Doubt struct {
 	TooMuchLoadIf string `yaml:"too_much_load_if"`
 }
 
-// Describe returns the doubt's text, and then each of its conditions with an effect, such as "the
-// limit may be too low". The last sentence has no period.
+// Describe returns the doubt's text, followed by a sentence "If CONDITION, EFFECT" for each condition that is set.
+// The arguments are the effects, such as "the limit may be too low". The last sentence has no period.
 func (d Doubt) Describe(effectOfTooLittle, effectOfTooMuch string) string {
 	text := d.Text
 	if d.TooLittleLoadIf != "" {

@@ -132,8 +132,9 @@ type guards map[*ast.Node]func(value any) error
 // addField adds a run-time check to a field access such as a.took. The check returns an [Absent]
 // error if the field has no value, for example because request a is still pending.
 //
-// The unreadable counters of a request in observedErrors read 0. Each outcome of such an exploration
-// shows the failure beside them, and the examples of earlier releases rely on that.
+// observedErrors lists the requests whose error explore.observe reads. If such a get_stats request could not read
+// the node's counters, they are 0 instead of absent. The observed error already shows the failure next to them,
+// and example files from earlier releases expect the 0.
 func (g guards) addField(n *ast.MemberNode, observedErrors []string) {
 	if of, ok := n.Node.(*ast.MemberNode); ok && !n.Optional && of.Type() == reflect.TypeFor[*Latency]() {
 		g.addLatency(of)

@@ -8,10 +8,11 @@ import (
 	"unicode/utf8"
 )
 
-// stringOrComment matches the parts of an expression that are no code.
+// stringOrComment matches the parts of an expression that are not code: string literals and comments.
 var stringOrComment = regexp.MustCompile(`"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|` + "`[^`]*`" + `|(?s:/\*.*?\*/)|//.*`)
 
-// dateComment matches a date, which would otherwise pass for a subtraction.
+// dateComment matches a comment that is only a date, such as 2026-01-31. It would otherwise be rejected as a
+// numeric expression, because it reads as a subtraction.
 var dateComment = regexp.MustCompile(`^\s*\d{4}-\d\d-\d\d\s*$`)
 
 var errNumericComment = errors.New("// begins a comment, so the number after it would be ignored: " +

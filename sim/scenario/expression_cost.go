@@ -24,9 +24,9 @@ type extent struct{ items, each float64 }
 
 func (e extent) total() float64 { return e.items * e.each }
 
-// resultExtent is the size assumed for a variable whose value is known only at run time, such as
-// the response to a multi-search. It is nominal: with more than one item, nested loops over such a value
-// multiply the estimate, and with few, ordinary loops stay far below the limit.
+// resultExtent is the size assumed for a variable whose value is known only at run time, such as the response to a
+// multi-search. The numbers are arbitrary. There must be more than one item, so that nested loops over the value
+// multiply the estimate. There must also be few, so that ordinary loops stay far below the limit.
 var resultExtent = extent{items: 8, each: 2}
 
 // checkCost returns an error if an expression could take too much memory or time.

@@ -15,7 +15,9 @@ import (
 // decimalArithmetic is the compiler pass that makes 7% * 100 equal 7. In binary floating point, that product
 // is 7.000000000000001, so a count that is exactly at its bound would miss it.
 type decimalArithmetic struct {
-	typed map[ast.Node]bool // the new calls that return a float or a duration, whose nodes have no type yet
+	// typed marks the calls that this pass has inserted and that return a float or a duration. Their syntax nodes
+	// have no type yet, so they would otherwise look like operands of unknown type.
+	typed map[ast.Node]bool
 }
 
 // operator is an arithmetic operator, as Expr computes it (native) and on rational numbers (exact).
@@ -31,14 +33,16 @@ var arithmeticOperators = map[string]operator{
 	"/": {func(a, b any) any { return runtime.Divide(a, b) }, (*big.Rat).Quo},
 }
 
-// Visit implements [ast.Visitor]. It replaces each operation that can yield a float with a call of the same type.
+// Visit implements [ast.Visitor]. It replaces each arithmetic operation that can yield a float, and each product
+// that yields a duration, with a call of [operator.apply] or of its variant for that result type.
 func (d decimalArithmetic) Visit(node *ast.Node) {
 	n, isBinary := (*node).(*ast.BinaryNode)
 	if !isBinary {
 		return
 	}
 	op, isArithmetic := arithmeticOperators[n.Operator]
-	// An invalid operation has no type either, and must stay for the compiler to report it.
+	// An operation of unknown type is replaced only if one of its operands also has an unknown type. If both types
+	// are known, the operation is invalid, and must stay so that the compiler reports it.
 	untyped := func(operand ast.Node) bool { return operand.Type().Kind() == reflect.Interface && !d.typed[operand] }
 	switch kind := n.Type().Kind(); {
 	case !isArithmetic:
@@ -56,11 +60,12 @@ func (d decimalArithmetic) Visit(node *ast.Node) {
 // errDurationRange is the evaluation error of an operation whose result does not fit in a duration.
 var errDurationRange = errors.New("a computed duration is out of range: it must be within 292 years")
 
-// apply computes with the decimal values of a and b if both have one, and rounds only the result.
+// apply computes the operation. If a and b are integers, durations or short decimal numbers (see [decimalOf]), it
+// uses exact arithmetic, and rounds only the result.
 func (op operator) apply(a, b any) (any, error) {
 	result := op.native(a, b)
 	if isDuration(result) {
-		// Expr lets a product such as 10000000000 * 1s wrap around.
+		// Check for overflow, because Expr lets a product such as 10000000000 * 1s wrap around.
 		if x, y := decimalOf(a), decimalOf(b); x != nil && y != nil && !op.exact(x, x, y).Num().IsInt64() {
 			return nil, errDurationRange
 		}
@@ -72,7 +77,8 @@ func (op operator) apply(a, b any) (any, error) {
 	if x, y := decimalOf(a), decimalOf(b); x != nil && y != nil && y.Sign() != 0 {
 		value, _ = op.exact(x, x, y).Float64()
 	}
-	// Expr yields a float for 0.5 * 100s, which would equal no duration.
+	// Convert the result back to a duration. Expr yields a float for 0.5 * 100s, and a float would never equal
+	// 50s.
 	if isDuration(a) || isDuration(b) {
 		return nearestDuration(value)
 	}
@@ -110,7 +116,8 @@ func nearestDuration(ns float64) (time.Duration, error) {
 	return time.Duration(math.Round(ns)), nil
 }
 
-// maxDecimalDigits tells a decimal number from an approximation, such as that of 1/3, which has 15 to 17.
+// maxDecimalDigits is the most significant digits that a float may have to count as an exact decimal number, such
+// as 0.07. An approximation, such as the float for 1/3, has 15 to 17 digits.
 const maxDecimalDigits = 12
 
 // decimalOf returns the exact value of an integer or a short decimal number, and otherwise nil.

@@ -19,12 +19,13 @@ const groupUsage = "state.NODE.groups.NAME.node_limit"
 
 // groupState is the throttling of a group, as one node has published it.
 type groupState struct {
-	NodeLimit   int    `expr:"node_limit"`   // 0: none
-	SharedLimit int    `expr:"shared_limit"` // 0: none
-	By          string `expr:"by"`           // "group" if there is one bucket, or no limit
+	NodeLimit   int    `expr:"node_limit"`   // 0 if the group has no such limit
+	SharedLimit int    `expr:"shared_limit"` // 0 if the group has no such limit
+	By          string `expr:"by"`           // "group" if the whole group shares one bucket, or has no limit
 }
 
-// groupState is the value of [groupVar].
+// groupState is the function that an expression calls under the name [groupVar]. It returns a group's throttling
+// from the cluster state that a node has published.
 func (e Env) groupState(node, name string) (groupState, error) {
 	if e.Group == nil {
 		return groupState{}, errors.New("the groups of a node cannot be read here")

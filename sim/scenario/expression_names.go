@@ -37,8 +37,8 @@ type names struct {
 	// observed maps each name in explore.observe to the unit of its value, such as a count. It is
 	// filled only in the scope [InOutcome].
 	observed map[string]unit
-	// observedErrors lists the requests whose error explore.observe reads. It is filled only in the scope
-	// [InExplore].
+	// observedErrors lists each request ID for which an expression of explore.observe reads ID.error; see
+	// [guards.addField]. It is filled only in the scope [InExplore].
 	observedErrors []string
 }
 
@@ -68,7 +68,7 @@ func (f *File) names(scope Scope) *names {
 		return n
 	}
 
-	// The variables of an outcome are the values that the exploration observes.
+	// In the scope InOutcome, the variables are the names that explore.observe defines.
 	if f.Explore == nil {
 		return n
 	}
@@ -274,7 +274,7 @@ func (r *resolver) Visit(node *ast.Node) {
 		n.Value = unescapeTokens(n.Value)
 		r.identifier(node, n)
 	case *ast.MemberNode:
-		// A load's "latency" covers its served searches, and "latency_all" all that have finished.
+		// Accept "median" as another name for p50, in both of a load's latency summaries.
 		if of := fieldName(n.Node); fieldName(n) == "median" && (of == "latency" || of == "latency_all") {
 			ast.Patch(&n.Property, &ast.StringNode{Value: "p50"})
 		}
@@ -311,7 +311,7 @@ func (r *resolver) status(node *ast.Node) {
 // name, such as took, to that field of the response.
 func (r *resolver) identifier(node *ast.Node, n *ast.IdentifierNode) {
 	if share, ok := strings.CutSuffix(n.Value, "%"); ok {
-		value, err := strconv.ParseFloat(share+"e-2", 64) // A division by 100 would round a second time.
+		value, err := strconv.ParseFloat(share+"e-2", 64) // Parsing and then dividing by 100 would round twice.
 		if err != nil {
 			r.errorAt(n, "%q is not a percentage", n.Value)
 		}

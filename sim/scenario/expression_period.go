@@ -72,11 +72,13 @@ func (l LoadAnswer) counted() LoadAnswer {
 	return l
 }
 
-// periodChains is the compiler pass that makes only the last call of a chain count searches. Otherwise,
-// load.a.from(1m).until(2m) would first count the whole rest of the run.
+// periodChains is the compiler pass that speeds up a chain of calls such as load.a.from(1m).until(2m). It rewrites
+// every call but the last, so that it only narrows the period. Otherwise from(1m) would count all searches until
+// the end of the run, and that result would be discarded.
 type periodChains struct{}
 
-// lazyPeriodMethods maps each method of a period to its variant that does not count.
+// lazyPeriodMethods maps the methods From, Until and During to variants that narrow the period without counting
+// its searches.
 var lazyPeriodMethods = map[string]any{"From": LoadAnswer.from, "Until": LoadAnswer.until, "During": LoadAnswer.during}
 
 // Visit implements [ast.Visitor].

@@ -10,9 +10,9 @@ import (
 // Responses returns the IDs of the steps whose responses the expression reads.
 func (p *Program) Responses() []string { return slices.Clone(p.inspection.responses) }
 
-// Unmet returns the conditions that keep a boolean expression from evaluating to wanted. For
-// "a == 200 and b == 200", that can be either comparison or both. If the expression cannot be
-// evaluated, it returns the conditions that cannot.
+// Unmet returns the conditions that keep a boolean expression from evaluating to wanted. For "a == 200 and b ==
+// 200", that can be either comparison or both. If the whole expression cannot be evaluated, Unmet returns the
+// conditions whose evaluation fails.
 func (p *Program) Unmet(vars map[string]any, wanted bool) (conditions []*Program) {
 	tree, err := parser.Parse(escapeTokens(string(p.text)))
 	if err != nil {

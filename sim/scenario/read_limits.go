@@ -16,8 +16,8 @@ const (
 	// immutable cluster state copies all the others, so the cost is quadratic.
 	maxNamed       = 10_000
 	maxShardCopies = 200_000
-	// maxChecked is the number of errors after which the meaning of a file is no longer checked.
-	// Explaining one error can take a pass over the whole file, as a spelling suggestion does.
+	// maxChecked is the number of errors after which [checker] stops looking for more. Explaining one error can
+	// take a pass over the whole file, as a spelling suggestion does.
 	maxChecked = 2 * MaxFaults
 )
 

@@ -5,8 +5,8 @@ import "reflect"
 // maxFullPaths keeps the suggestion short for a file with many groups or loads.
 const maxFullPaths = 3
 
-// fullPaths returns the paths in file that a --set path may stand for if it lacks its beginning. For
-// example, both "node_limit" and "analytics.node_limit" can stand for "groups.analytics.node_limit".
+// fullPaths suggests complete paths for a --set path whose beginning is missing. For example, both "node_limit"
+// and "analytics.node_limit" can give "groups.analytics.node_limit".
 func fullPaths(file reflect.Value, short string) (paths []string) {
 	suggest := func(prefix string, keys ...string) {
 		if i, _ := match(short, keys); i >= 0 && len(paths) < maxFullPaths {

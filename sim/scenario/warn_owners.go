@@ -9,7 +9,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/bucketowner"
 )
 
-// unchargedOwners warns about faults that name the owner of a bucket which no search uses. A file without
+// unchargedOwners warns about faults on "owner of GROUP for NAME" if no search of the file is charged to NAME,
+// that is, counted against the bucket of that user or role. Such a fault hits an arbitrary node. A file without
 // any searches gets no warning, because it is meant for external clients.
 func (f *File) unchargedOwners() (warnings []Warning) {
 	if len(f.Load) == 0 && len(f.stepSenders()) == 0 {
@@ -27,7 +28,8 @@ func (f *File) unchargedOwners() (warnings []Warning) {
 				ofGroup[b.Group] = f.chargesOf(b.Group)
 			}
 
-			// An update can be pending for long, so any attribute that the group ever has may be in force.
+			// Consider every value of "by" that the group ever has. An update can be pending for a long time, so
+			// any of them may be in force when the fault begins.
 			var attributes []cluster.Attribute
 			for _, g := range f.definitionsOf(b.Group) {
 				attributes = append(attributes, g.By)
@@ -55,10 +57,12 @@ func (a *Action) TargetsRole() bool {
 	})
 }
 
-// chargesOf returns the charges of every search that may join a group.
+// chargesOf returns the users and roles whose buckets the searches of a group may use. If a search's group is
+// uncertain, the search is included.
 func (f *File) chargesOf(group string) *bucketowner.Charges {
-	// The rules of the file do not tell which searches join a group if steps change or orphan them, if a
-	// search takes its indices from a point in time or a scroll, or if it can reach another cluster.
+	// In three cases the file's rules do not show which searches join a group: a step changes a rule or deletes a
+	// group; a search takes its indices from a point in time or a scroll; or there are remote clusters. Assume
+	// then that any search may join the group.
 	obscuresTagging := func(a *Action) bool {
 		changesRules := a.PutRule != nil || a.DeleteRule != nil || a.DeleteGroup != nil
 		return changesRules || a.Search != nil && (a.Search.Pit != "" || a.Search.PageOf != "")

@@ -14,10 +14,12 @@ type principalLimit struct {
 	by   throttleby.Attribute
 	// setBy is the put_group step that makes the limit per user or per role. It is nil if no step does.
 	setBy *Step
-	// since limits a warning to the time after the action that sets "by", since the group's former limit can
-	// throttle until then, and the update can be pending for long. It is "" for an initial group.
+	// since is a phrase for the warning, such as " once put_group web takes effect". The warning needs it because
+	// the group's former limit can still throttle until then, and the update can be pending for a long time. It is
+	// "" for an initial group.
 	since string
-	// replaced is the deletion after which an action creates another group of this name, or nil.
+	// replaced is set if the group is deleted, and a later action creates another group of the same name. It is
+	// that deletion, which ends this limit.
 	replaced *deletion
 	// reached is true if the group gets any search that is not marked allow_no_effect.
 	reached bool
@@ -31,11 +33,12 @@ type principalLimit struct {
 type deletion struct {
 	action *Action
 	step   *Step // nil for an action of an exploration
-	// searches is the number of search actions before it.
+	// searches is the number of search actions that precede the deletion.
 	searches int
 }
 
-// period returns the words that limit a warning to the time in which the limit is in force.
+// period returns the phrase that tells a warning's reader when the limit is in force, such as " until delete_group
+// web". It is "" if the limit is in force for the whole run.
 func (g *principalLimit) period() string {
 	switch {
 	case g.replaced == nil:
@@ -46,7 +49,9 @@ func (g *principalLimit) period() string {
 	return g.since + " and until delete_group " + g.name
 }
 
-// endsOnSchedule reports whether the group is replaced, and the file says when. Later searches then do not reach it.
+// endsOnSchedule reports whether the group is deleted at a time that the file states, and is then created again.
+// Searches after that time do not meet this limit. A deletion with "after" or allow_no_effect does not count,
+// because its time or its success is uncertain.
 func (g *principalLimit) endsOnSchedule() bool {
 	return g.replaced != nil && g.replaced.step != nil && g.replaced.step.After == "" && !g.replaced.action.AllowNoEffect
 }
@@ -85,25 +90,27 @@ func (f *File) undeletableGroups(actions []*Action) map[string]bool {
 	return undeletable
 }
 
-// inForceAt reports whether the file shows that the limit is per user or role by a certain time.
+// inForceAt reports whether the limit has been made per user or per role by the given time. That is so if the
+// group starts that way, or if the step that sets "by" is certain to have started.
 func (g *principalLimit) inForceAt(at Duration) bool {
 	return g.setBy == nil || (g.setBy.After == "" && g.setBy.latestAt() <= at)
 }
 
 // principalLimits is what a file's groups and actions say about its per-user and per-role limits.
 type principalLimits struct {
-	// groups has these limits by the group's name. A step can redefine a group, and only the last
+	// groups maps a group's name to its per-user or per-role limit. A step can redefine a group, and only the last
 	// definition that sets "by" is checked.
 	groups      map[string]*principalLimit
 	limited     map[string]bool      // the result of [File.limitedGroups]
 	undeletable map[string]bool      // the result of [File.undeletableGroups]
-	deleted     map[string]*deletion // groups that no later action has created again
+	deleted     map[string]*deletion // deleted groups that have not been created again
 	rules       []Rule               // the initial rules, and those of all actions
 	rulesChange bool                 // whether an action can change which rule tags a search
 	searches    []*Action            // the search actions, in order
 }
 
-// principalLimits follows the file's groups through its steps and the actions of its exploration.
+// principalLimits collects the file's per-user and per-role limits. It starts with the initial groups, and then
+// applies the steps and the actions of the exploration in order.
 func (f *File) principalLimits() *principalLimits {
 	var actions []*Action
 	for i := range f.Steps {
@@ -140,7 +147,8 @@ func (p *principalLimits) define(path string, g *Group, setBy *Step, since strin
 	}
 }
 
-// apply records the next action. step is nil for an action of an exploration.
+// apply updates p with the effect of one action. Call it for the actions in order. step is nil for an action of an
+// exploration.
 func (p *principalLimits) apply(path string, a *Action, step *Step) {
 	if a.PutRule != nil || a.DeleteRule != nil || a.DeleteGroup != nil {
 		p.rulesChange = true

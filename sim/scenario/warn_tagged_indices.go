@@ -9,9 +9,10 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// Rules do not always see the index that a search names. This file finds what else they may see, for the
-// warnings that something never applies. Where only a run can tell, it includes too much, so that no
-// warning is false.
+// Rules are not always matched against the index expression that a search names. For example, a point-in-time
+// search is matched by the indices of its point in time. This file works out which indices the rules may see, for
+// the warnings that a rule or limit never applies. If only a run can tell, it assumes that any index may be seen,
+// so that no warning is false.
 
 // anyIndex stands for an index expression that every pattern matches. No index can have this name.
 const anyIndex = "\x00"
@@ -33,8 +34,10 @@ func (t *Tagger) rulesFor(s Traced) []*cluster.Rule {
 
 // searchContexts knows the indices of a file's scrolls and points in time.
 type searchContexts struct {
-	file    *File
-	indices map[string]string // what the rules see, by the ID of the step that opens the context
+	file *File
+	// indices maps the id of a step that opens a scroll or a point in time to the index expression that the rules
+	// see for its later searches.
+	indices map[string]string
 }
 
 func (f *File) searchContexts() searchContexts {

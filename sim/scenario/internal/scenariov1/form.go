@@ -24,7 +24,7 @@ type form struct {
 	required bool
 	// orScalar allows a scalar in place of the mapping, as in "service_time: 50ms".
 	orScalar bool
-	// prose marks a description, which may mention any key.
+	// prose marks free text, such as "about". It may mention any key, so [translator.checkSwallowed] skips it.
 	prose bool
 
 	// keys describes a mapping with fixed keys. At most one of keys, entries and items is set.
@@ -133,7 +133,8 @@ func (t *translator) convert(n *node, f form, name string) {
 	}
 }
 
-// checkSwallowed records an error for each value of the mapping n that has swallowed another of its keys.
+// checkSwallowed records an error for each value of the mapping n that runs on into another key, for example
+// because a comma is missing; see package swallowed.
 func (t *translator) checkSwallowed(n *node, known keys) {
 	isMissing := func(key string) bool {
 		_, allowed := known[key]

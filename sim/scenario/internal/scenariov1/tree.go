@@ -74,7 +74,8 @@ func (n *node) toAST() ast.Node {
 	return n.value
 }
 
-// IsTranslated reports whether a mapping was built by a translation. The parser's begin with a brace or a colon.
+// IsTranslated reports whether a mapping was built by this package's translation. The token of such a mapping is
+// empty. In a mapping from the YAML parser, it is a brace or a colon.
 func IsTranslated(mapping ast.Node) bool { return mapping.GetToken().Value == "" }
 
 func tokenAt(at *token.Position, text string) *token.Token { return token.String(text, text, at) }
@@ -114,8 +115,8 @@ func (n *node) text() string {
 	return n.value.GetToken().Value
 }
 
-// setText replaces the text of a scalar. It keeps what the user has typed, in which package scenario looks for
-// mistakes.
+// setText replaces the text of a scalar. The new token keeps the text that the user typed as its origin, because
+// [swallowed.Unquoted] reads it later to find typing mistakes.
 func (n *node) setText(text string) {
 	n.value = ast.String(token.String(text, swallowed.Unquoted(n.value), n.at))
 }

@@ -11,11 +11,13 @@ var (
 	nonSpace        = regexp.MustCompile(`\S`)
 )
 
-// splitComments returns a typed expression without its comments, and those that begin with "//".
+// splitComments separates an expression into its code and its "//" comments. It drops "/* */" comments. typed is
+// the expression as it was typed, and parsed is the value that YAML has made of it.
 //
-// YAML joins most lines, so such a comment can span several of the typed ones. It has as many visible characters as
-// its counterpart in the parsed value, whose spaces and tabs differ. The translation of version 1 keeps no
-// comments, which then run to the end.
+// YAML joins most lines, so a "//" comment can run over several typed lines. To find its end, splitComments counts
+// the visible characters of the same comment in parsed. Spaces and tabs are not counted, because they differ
+// between the two texts. If a file was translated from version 1, parsed has no comments, and a comment is taken
+// to run to the end of typed.
 func splitComments(typed, parsed string) (code string, comments []string) {
 	counterparts := slices.DeleteFunc(stringOrComment.FindAllString(parsed, -1), func(match string) bool {
 		return !strings.HasPrefix(match, "//")

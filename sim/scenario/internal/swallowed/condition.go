@@ -14,16 +14,18 @@ var (
 	comparison = regexp.MustCompile(`[<>]|[=!]=|\sin\b`)
 	// oneWayRange matches the clauses "0 < x <= y" and "1s > x > y".
 	oneWayRange = regexp.MustCompile(`^\s*[-+]?\.?\d[\w.%µ]*\s*(<=?[^<>=]+<=?|>=?[^<>=]+>=?)[^<>=]+$`)
-	// unlikeProse matches a list item with a comparison, a brace or the key of an expectation or a step.
+	// unlikeProse matches text that looks like a list item of a scenario, and not like the words of a comment. It
+	// has a comparison or a brace, or it begins with a key such as "never:" or "at:".
 	unlikeProse = regexp.MustCompile(`[<{]|[^-]>|[=!]=|^(never|sometimes|fails|at|after):\s`)
 )
 
 // InCondition returns an error if an expectation has swallowed the next item of its list. parsed is the value
 // that YAML has made of typed. compiles reports whether a text would be a valid expectation in the same place.
 //
-// YAML joins an item that is indented too far to the one above it, and "a > 0 - b < 5" is a valid chain of
-// comparisons. A subtraction that is merely wrapped does not have a whole condition on each side of its minus,
-// unless it is the middle of a range.
+// YAML joins an item that is indented too far to the item above it. The items "a > 0" and "b < 5" then become "a >
+// 0 - b < 5", which is a valid chain of comparisons. So a dash at the start of a line is an error if the text on
+// each side of it is a complete condition. A subtraction that is merely wrapped rarely looks like that. The
+// exception is the middle of a range, as in "0 < a - b < 5", which is accepted.
 func InCondition(typed, parsed string, compiles func(string) bool) error {
 	if !leadingDash.MatchString(typed) {
 		return nil
@@ -35,7 +37,8 @@ func InCondition(typed, parsed string, compiles func(string) bool) error {
 		}
 	}
 
-	// The outline has the offsets of the code, but only its top-level operators.
+	// The outline is the code with its strings and the contents of its brackets blanked out. Only top-level
+	// operators remain, at their original offsets.
 	outline := withoutBrackets(stringOrComment.ReplaceAllStringFunc(code, blank))
 	isCondition := func(text string) bool { return compiles(oneLine(text)) }
 	for _, dash := range suspectDashes(outline) {
@@ -49,7 +52,8 @@ func InCondition(typed, parsed string, compiles func(string) bool) error {
 	return nil
 }
 
-// inComment returns an error if a comment runs on into a list item. It would hide even one that does not compile.
+// inComment returns an error if a "//" comment runs on into the next list item. It also reports an item that does
+// not compile but looks like one (see [unlikeProse]), because the comment would hide that item's own error.
 func inComment(comment string, compiles func(string) bool) error {
 	for _, item := range leadingDash.Split(comment, -1)[1:] {
 		bare, _, _ := strings.Cut(item, " #")
@@ -70,11 +74,12 @@ func DashHint(typed string) string {
 		"- "+oneLine(parts[1]))
 }
 
-// span has the offsets of a match of leadingDash.
+// span is the start and end offset of a dash at the start of a line, with the space around it.
 type span struct{ start, end int }
 
-// suspectDashes returns the leading dashes that have a comparison or a status on each side, within their clause.
-// Compiling both sides of every dash instead would take quadratic time.
+// suspectDashes returns the dashes at the start of a line that may begin a swallowed list item. Such a dash has a
+// comparison or an HTTP status on each side, within its clause (see [clauseEnd]). The caller compiles the text on
+// both sides of these dashes only. Doing that for every dash would take quadratic time.
 func suspectDashes(outline string) (suspects []span) {
 	next := 0
 	for _, end := range clauseEnd.FindAllStringIndex(outline, -1) {
@@ -98,8 +103,9 @@ func suspectDashes(outline string) (suspects []span) {
 	return suspects
 }
 
-// isStatus reports whether a text is a number that somebody might expect as the status of a response. 0 stands for
-// no response. Nodes send no informational responses and no redirects. "-200" is an item whose dash lacks its space.
+// isStatus reports whether text is a status that an expectation might name: 0 for no response, or a known HTTP
+// status. 1xx and 3xx do not count, because nodes never send them. A leading minus is ignored, because "-200" is a
+// list item without the space after its dash.
 func isStatus(text string) bool {
 	number, err := strconv.Atoi(strings.TrimPrefix(strings.TrimSpace(text), "-"))
 	if err != nil {
@@ -112,7 +118,8 @@ func isStatus(text string) bool {
 // blank returns a text of the same length that has no operators.
 func blank(text string) string { return strings.Repeat("~", len(text)) }
 
-// withoutBrackets blanks what is inside brackets, whose operators belong to no clause outside them.
+// withoutBrackets blanks out the text inside brackets, so that an operator there is not taken for one of the
+// enclosing clause.
 func withoutBrackets(text string) string {
 	outline := []byte(text)
 	depth := 0

@@ -20,15 +20,16 @@ func Unquoted(n ast.Node) string {
 	return ""
 }
 
-// insteadOfComma has the characters that a correction replaces with the comma.
+// insteadOfComma lists the characters that a user may have typed in place of a comma. The suggested correction
+// removes them, and inserts the comma.
 const insteadOfComma = " \t\r\n\u00a0\u3000;./<，、"
 
 // maxKeyBytes is more than the length of any key. It bounds the work for a long word with many dots.
 const maxKeyBytes = 100
 
 var (
-	// possibleKey matches a word that ends with a colon. The word includes what joins the parts of a name, so
-	// "ldap-group: ops" and "ad:group: ops" do not have the key "group".
+	// possibleKey matches a word that ends with a colon. Hyphens, dots and colons count as part of the word, so
+	// that the names "ldap-group: ops" and "ad:group: ops" are not taken to contain the key "group".
 	possibleKey = regexp.MustCompile(`["']?([\pL\pN_.:-]*[\pL\pN_])["']?[ \t]*:+`)
 	// leadingDash matches a dash at the start of a line, and the space around it.
 	leadingDash = regexp.MustCompile(`[\r\n][ \t]*-[ \t]*`)
@@ -51,7 +52,8 @@ func InValue(key, typed string, isMissing func(key string) bool) error {
 	switch {
 	case first == "":
 		return nil
-	case strings.Contains(typed, "\n") && !strings.Contains(typed, ": "): // This can be in block style too.
+	// The value may be in block style here, where a comma is not the remedy, so give more general advice.
+	case strings.Contains(typed, "\n") && !strings.Contains(typed, ": "):
 		return fmt.Errorf("%s is read as part of %s: put a space after its colon, and check the indentation and commas", first, key)
 	case entries[0] == "":
 		return fmt.Errorf("%s has no value before %s: write %[1]s: VALUE, %[3]s (or quote the value)",
@@ -84,12 +86,15 @@ func splitAtKeys(typed string, isMissing func(string) bool) (entries []string, f
 	return append(entries, oneLine(typed[from:])), first
 }
 
-// startsValue reports whether the colon of a key is followed by its value, given the text around them.
+// startsValue reports whether "key:" within a value is really a swallowed key, and not part of a name. before and
+// after are the text on each side of it.
 //
-// Inside braces the parser needs no space after a colon, but neither does a name such as "ldap group:ops". And nobody
-// types the punctuation of "ann (group: ops)" or "ou=group: ops" for a comma. So those forms count only for an
-// expectation or a limit, which are the worst to lose. Even then, "team/expect:prod" is a name, since neither a
-// digit nor a bracket follows its colon.
+// Normally it is a key only if a space follows the colon, so "ldap group:ops" is a name. It must also not follow
+// punctuation that nobody types in place of a comma, so "ann (group: ops)" and "ou=group: ops" are names.
+//
+// Losing an expectation or a limit does the most harm, so "expect" and the keys that end in "_limit" are caught in
+// more cases. Any space, digit or bracket after the colon is enough, and so is a key that stands as a word of its
+// own. "team/expect:prod" has none of these, and is still a name.
 func startsValue(key, before, after string) bool {
 	last, _ := utf8.DecodeLastRuneInString(before)
 	next, _ := utf8.DecodeRuneInString(after)
@@ -100,8 +105,8 @@ func startsValue(key, before, after string) bool {
 	return unicode.IsSpace(next) && !strings.ContainsRune(`(\=@`, last)
 }
 
-// missingSuffix returns the missing key with which a word ends, or "". A dot can be part of a key, as in
-// "principal.role", or stand for the comma, as in "bob.expect".
+// missingSuffix returns the longest dot-separated suffix of word for which isMissing is true, or "". A dot can be
+// part of a key, as in "principal.role", or a mistyped comma, as in "bob.expect".
 func missingSuffix(word string, isMissing func(string) bool) string {
 	for word != "" && (len(word) > maxKeyBytes || !isMissing(word)) {
 		_, word, _ = strings.Cut(word, ".")
@@ -118,7 +123,7 @@ func InListItem(typed string) error {
 	return misaligned(typed[dash[1]:], "it is read as part of that item", "value")
 }
 
-// misaligned returns the error for the list item with which rest begins.
+// misaligned returns the error for a list item that is indented too far. rest is the text after the item's dash.
 func misaligned(rest, consequence, whatToQuote string) error {
 	item, _, _ := strings.Cut(rest, "\n")
 	return fmt.Errorf("%q is indented further than the item above it, so %s: align the dashes (or quote the %s)",
