@@ -4,14 +4,16 @@ import (
 	"strings"
 )
 
-// cell is a value of a search, and where it was read.
+// cell is the text of one field of a search. search is the position in [Log].Searches, and line is the line of the
+// log.
 type cell struct {
 	search, line int
 	text         string
 }
 
-// column holds values that cannot be interpreted until all are known. It keeps their texts in
-// one string, which halves its memory and hides it from the garbage collector.
+// column holds the values of one field that cannot be interpreted until all of them are known, such as numbers
+// without a unit. It keeps their texts in one string. That halves the memory, and leaves no pointers for the
+// garbage collector to scan.
 type column struct {
 	texts strings.Builder
 	cells []packedCell

@@ -17,7 +17,7 @@ type source struct {
 func newSource(from io.Reader, progress func(string, float64)) *source {
 	s := &source{from: from, progress: progress}
 	if file, ok := from.(*os.File); ok {
-		if info, err := file.Stat(); err == nil { // reading reports an error
+		if info, err := file.Stat(); err == nil { // Without a size there is no progress report, which is harmless.
 			s.name, s.size = file.Name(), info.Size()
 		}
 	}

@@ -6,8 +6,9 @@ import (
 	"strings"
 )
 
-// cutAtTab cuts a line before its next record, if a tab precedes that. The text output of the AWS CLI joins records
-// in this way. A quoted record is safe, since OpenSearch and nginx escape the tabs in what they quote.
+// cutAtTab splits a line at the tab before its second record of the given syntax. If there is none, it returns the
+// whole line as record. The text output of the AWS CLI joins records with tabs. A record that is only quoted
+// within another one causes no split, because OpenSearch and nginx escape the tabs in what they quote.
 func cutAtTab(line string, of syntax) (record, rest string) {
 	end, seen := 0, false
 	for part := range strings.SplitSeq(line, "\t") {
@@ -21,9 +22,10 @@ func cutAtTab(line string, of syntax) (record, rest string) {
 	return line, ""
 }
 
-// recordFollowsJSON reports whether the rest of a line has a further record after a JSON object. Another object
-// counts only if it has that one's first key, or follows it directly and begins with one of its keys. That leaves out
-// a suffix such as tags={"pod":"a"}.
+// recordFollowsJSON reports whether rest, the text after a JSON object on the same line, holds another record. A
+// second JSON object counts only if it resembles the first. Either it contains the first object's first key, or it
+// follows directly and begins with any of that object's keys. So a suffix such as tags={"pod":"a"} is not a
+// record.
 func recordFollowsJSON(object, rest string) bool {
 	next, syntax := findRecord(rest)
 	if syntax != jsonSyntax {
@@ -61,8 +63,8 @@ func holdsNginxRecord(rest string) bool {
 	return strings.Contains(rest, `] "`) && nginxRequest.MatchString(rest)
 }
 
-// holdsSlowLogRecord reports whether a further record follows the query with which rest starts. One in a string
-// is part of that query.
+// holdsSlowLogRecord reports whether rest, which begins with the query of a slow log entry, also holds a further
+// entry. Text that looks like an entry but lies inside a JSON string is part of the query, and does not count.
 func holdsSlowLogRecord(rest string) bool {
 	const mark = " took_millis["
 	if !strings.Contains(rest, mark) {
@@ -75,7 +77,8 @@ func holdsSlowLogRecord(rest string) bool {
 			i++
 		case rest[i] == '"':
 			quoted = !quoted
-		case rest[i] == '\t': // A long query is truncated, even within a string.
+		// The slow log truncates a long query, possibly within a string, so let a tab end the string.
+		case rest[i] == '\t':
 			quoted = false
 		case !quoted && strings.HasPrefix(rest[i:], mark):
 			return true

@@ -7,7 +7,8 @@ import (
 	"github.com/wlmsim/wlmsim/internal/memwatch"
 )
 
-// manySearches is the length from which growing the list of searches is a huge allocation.
+// manySearches is the number of searches from which a slice of them is large enough to need care: see
+// [reader.hasRoom] and [Reclaim].
 const manySearches = 500_000
 
 // bytesPerSearch is the size of a [Search] and of the row of a trace that callers make from it.
@@ -19,7 +20,8 @@ func (r *reader) hasRoom() bool {
 	if n < manySearches || n < cap(r.Searches) || r.source.err != nil {
 		return r.source.err == nil
 	}
-	// Growing once, to the length that the file suggests, saves gigabytes of copying.
+	// Estimate the final number of searches from the fraction of the file that has been read, and grow the slice
+	// to that length at once. Growing it in small steps would copy gigabytes.
 	const margin, maxFactor = 1.03, 25
 	expected := max(n+n/4, int(float64(n)*min(margin/r.source.fraction(), maxFactor)))
 	if memwatch.CheckRoom(int64(expected)*bytesPerSearch) != nil {
@@ -34,8 +36,8 @@ func (r *reader) hasRoom() bool {
 	return true
 }
 
-// Reclaim returns garbage to the system before a slice for this many searches is allocated. The
-// runtime collects only after a huge allocation, when the peak has been reached.
+// Reclaim frees unused memory if a slice for this many searches is large. Call it before allocating that slice.
+// The runtime would collect garbage only after the allocation, too late to lower the peak memory use.
 func Reclaim(searches int) {
 	if searches >= manySearches {
 		debug.FreeOSMemory()

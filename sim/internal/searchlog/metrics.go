@@ -13,9 +13,11 @@ var aggregateName = regexp.MustCompile(
 	`(?i:(^|[^a-z])(rate|count|sum|avg|average|mean|p\d\d|qps|rps|per)([^a-z]|$))|` +
 		`[a-z](Rate|Count|Sum|Avg|Average|Per)`)
 
-// looksLikeMetrics reports whether plain records are samples of a time series, which would otherwise
-// pass for a very quiet log. Samples come at even steps, equally many at each. A scheduled job can
-// look the same, so it also takes whole seconds and the name of an aggregate, or long steps and no user.
+// looksLikeMetrics reports whether the records of plain CSV or JSON are samples of a time series, which would
+// otherwise pass for a log with very few searches. Samples come at regular intervals, with the same number of
+// records each time. The searches of a scheduled job can look the same, so one of two further signs is required.
+// Either the times are whole seconds and a field is named like an aggregate (see [aggregateName]), or the interval
+// is at least 10 s and there are no users.
 func (r *reader) looksLikeMetrics() bool {
 	if r.hasOwnFormat() || !r.Dated || r.options.KeepTimes {
 		return false

@@ -11,8 +11,8 @@ import (
 var apiPath = regexp.MustCompile(
 	`^\s*([A-Z]+ )?[^\s"]*/_(m?search|count|bulk|doc|create|mget|update|\w+_by_query|refresh|cluster|cat|nodes)\b`)
 
-// enoughPaths is how many request paths identify their field. If they include one that is no search, the
-// rest of a log is not searched for more.
+// enoughPaths lets [pathFinder] stop early. It stops once a field has had this many request paths, and some record
+// that counts as a search has had no search's path in that field.
 const enoughPaths = 1000
 
 // pathFinder looks for request paths in the fields that are not read as such. If a proxy's log has them
@@ -21,7 +21,7 @@ type pathFinder struct {
 	byField  map[string]*pathCounts
 	current  map[string]string // the paths of the record that is being read, by field
 	searches int               // records that count as searches
-	mapped   bool              // The field that is read as the path has one.
+	mapped   bool              // The field that is read as the path has held an API path, so no other is needed.
 	decided  bool
 }
 
@@ -29,7 +29,7 @@ type pathFinder struct {
 type pathCounts struct {
 	all       int
 	searches  int
-	unchanged int // searches whose path tells nothing that the other fields do not
+	unchanged int // searches whose path adds nothing, such as an index, to the other fields
 }
 
 func newPathFinder() pathFinder {
@@ -44,7 +44,8 @@ func (p *pathFinder) see(name, value string) {
 	}
 }
 
-// countSearch notes what each path of the current record would make of it, if its field were mapped.
+// countSearch is called when the current record is counted as a search. For each field in which the record has a
+// path, it counts how the record would have been read with that field as its path.
 func (p *pathFinder) countSearch(rec *record) {
 	p.searches++
 	for name, path := range p.current {

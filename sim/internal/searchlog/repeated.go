@@ -5,12 +5,13 @@ import (
 	"time"
 )
 
-// countRepeated finds where time jumps back and the preceding searches follow once more, and
-// returns their number. The searches are in the order of their lines.
+// countRepeated counts the searches that appear twice because overlapping files were concatenated. It looks for a
+// place where the time jumps back, and the preceding searches then follow again. searches must be in the order of
+// their lines.
 func countRepeated(searches []Search) (n int) {
 	const (
-		beyondChance = 20 // equal searches in a row
-		maxJumps     = 20 // each costs a scan, and an unsorted log has many
+		beyondChance = 20 // This many equal searches in a row are no coincidence.
+		maxJumps     = 20 // Each jump back in time costs a scan, and an unsorted log has many.
 	)
 	for i, jumps := 1, 0; i < len(searches) && jumps < maxJumps; i++ {
 		if searches[i-1].Start-searches[i].Start < time.Second {

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// syntax is that of a record in a line.
+// syntax says how the record in a line is written: as JSON, with log4j's prefix, or in nginx's format.
 type syntax int
 
 const (
@@ -22,7 +22,9 @@ func findRecord(line string) (string, syntax) {
 	for i := range len(line) {
 		switch rest := line[i:]; {
 		case rest[0] != '{' && rest[0] != '[':
-		case strings.HasSuffix(line[:i], "took"): // a slow log with another layout: its query is not the record
+		// This is "took[" in a slow log entry with an unknown prefix. Stop here, or the JSON of its query would be
+		// taken for the record.
+		case strings.HasSuffix(line[:i], "took"):
 			return line, noSyntax
 		case rest[0] == '{' && (i == 0 || strings.HasPrefix(strings.TrimLeft(rest[1:], " "), `"`)):
 			return rest, jsonSyntax
@@ -46,13 +48,16 @@ func hasShape(text, shape string) bool {
 	return true
 }
 
-// isWrapper reports whether a JSON object or CSV row only carries a line of another log.
+// isWrapper reports whether a JSON object or CSV row is a wrapper: a record of a log collector, such as Docker or
+// Fluent Bit, whose message is a line of another log. That line is then read instead of the wrapper's own fields.
 func (rec *record) isWrapper() bool {
 	message := rec[messageField].text
 	_, syntax := findRecord(message)
 	carriesLog := syntax != noSyntax || rec.hasExact(streamField, partField) || strings.Contains(message, "took_millis")
 	has := func(anyOf ...meaning) bool {
-		if carriesLog { // A collector's own indexName or userId must not turn its record into a search.
+		// If the message is a log line, ignore respelled fields. A collector's own indexName or userId must not
+		// make its record pass for a search.
+		if carriesLog {
 			return rec.hasExact(anyOf...)
 		}
 		return rec.has(anyOf...)
@@ -60,7 +65,9 @@ func (rec *record) isWrapper() bool {
 	switch {
 	case message == "", rec[messageField].isRespelled() && rec.hasExact(searchMarks...):
 		return false
-	case syntax == log4jSyntax, syntax == nginxSyntax: // unless a pipeline has parsed it and added the user
+	// The message is a line of a log. Read that line, unless a pipeline has already parsed it, and has added both
+	// a duration and a user as fields.
+	case syntax == log4jSyntax, syntax == nginxSyntax:
 		return !has(durationField) || !has(userField)
 	case strings.Contains(message, "took_millis"), strings.Contains(message, `"audit_category"`):
 		return !has(durationField, categoryField)
@@ -74,21 +81,23 @@ func (rec *record) isWrapper() bool {
 }
 
 const (
-	// maxWrappers allows for a line in Docker's JSON, in Fluent Bit's, in a CloudWatch event.
+	// maxWrappers bounds how deeply wrappers (see [record.isWrapper]) can nest. Three levels allow for a line
+	// inside Docker's JSON, inside Fluent Bit's JSON, inside a CloudWatch event.
 	maxWrappers = 3
 	// dockerPartBytes is where Docker splits a line.
 	dockerPartBytes = 16 << 10
 )
 
-// wrapping is the state of unwrapping.
+// wrapping is the reader's state for extracting lines from wrappers; see [record.isWrapper].
 type wrapping struct {
 	depth    int
 	seen     bool
-	newlines bool      // the wrapper keeps the newline of a line, as Docker does
-	parts    [2][]byte // the start of a split line of stdout and of stderr
+	newlines bool      // The wrappers keep each line's final newline, as Docker does.
+	parts    [2][]byte // for stdout and for stderr, the parts so far of a line that was split
 }
 
-// addEntry adds a JSON object or a CSV row. format is "" unless its fields show one.
+// addEntry adds a JSON object or a CSV row. If that is a wrapper (see [record.isWrapper]), it adds the lines in
+// its message instead. format is the log format that the record's fields show, or "".
 func (r *reader) addEntry(rec *record, format string) {
 	w := &r.wrapping
 	if w.depth == maxWrappers || !rec.isWrapper() {
@@ -99,7 +108,8 @@ func (r *reader) addEntry(rec *record, format string) {
 	ended := strings.HasSuffix(message, "\n")
 	w.seen = true
 	w.newlines = w.newlines || ended
-	// JSON replaces the bytes of a character that was cut in two, which makes a part longer.
+	// Docker splits a long line after dockerPartBytes. Allow a few more bytes: if the split falls inside a
+	// character, its bytes become replacement characters, which are longer.
 	full := len(message) >= dockerPartBytes && len(message) <= dockerPartBytes+12
 	partial := rec[partField].text == "P" || stream != "" && !rec.has(partField) && !ended && (w.newlines || full)
 	if stream != "" || rec.has(partField) {
@@ -112,7 +122,8 @@ func (r *reader) addEntry(rec *record, format string) {
 	w.depth--
 }
 
-// withoutCRIPrefix unwraps a line that containerd or CRI-O wrote: time, stream, P or F, text.
+// withoutCRIPrefix removes the prefix that containerd or CRI-O puts before a line: the time, the stream, and P
+// (partial) or F (final). For a partial line it returns "", and keeps the text until the final part arrives.
 func (r *reader) withoutCRIPrefix(line string) string {
 	_, rest, _ := strings.Cut(line, " ")
 	if !hasShape(rest, "std??? P") && !hasShape(rest, "std??? F") {
@@ -124,10 +135,12 @@ func (r *reader) withoutCRIPrefix(line string) string {
 	return r.joinParts(strings.TrimRight(text, "\r\n"), stream, part == "P")
 }
 
-// joinParts returns the whole line, or "" until its last part.
+// joinParts reassembles a line that a container runtime has split. It returns "" while partial is true, and the
+// whole line when its last part arrives.
 func (r *reader) joinParts(text, stream string, partial bool) string {
 	parts := &r.wrapping.parts[max(0, slices.Index([]string{"stdout", "stderr"}, stream))]
-	if len(*parts) > 0 && hasShape(text, "[0000-00-00T00:00:00,000][") { // the last part was lost
+	// A new log4j record begins, so the last part of the previous line was lost.
+	if len(*parts) > 0 && hasShape(text, "[0000-00-00T00:00:00,000][") {
 		r.flushParts()
 	}
 	if len(*parts) == 0 && !partial {
