@@ -10,15 +10,19 @@ import (
 const (
 	// maxNesting bounds brackets within brackets, and dashes on one line, to protect the stack.
 	maxNesting = 32
-	// maxPathBytes bounds the paths of all values together, which the parser builds.
+	// maxPathBytes bounds the total length of the paths of all values. The parser builds a path, such as
+	// $.groups.web, for each value.
 	maxPathBytes = 64 << 20
-	// maxEmptyValues bounds the values that are missing. The parser moves all tokens for each.
+	// maxEmptyValues bounds the keys and list items without a value. For each, the parser inserts a token, which
+	// moves all later tokens.
 	maxEmptyValues = 1000
 	// maxProperties bounds anchors, tags, explicit keys and directives, each of which can nest.
 	maxProperties = 1000
-	// maxDocuments bounds --- and ..., at each of which the parser copies all later documents.
+	// maxDocuments bounds the document markers "---" and "...". At each marker, the parser copies all later
+	// documents.
 	maxDocuments = 100
-	// maxDuplicates is how many duplicate keys are left for the caller to report.
+	// maxDuplicates bounds the duplicate keys. Up to this many are accepted here, so that the caller can report
+	// each.
 	maxDuplicates = 1000
 )
 
@@ -61,7 +65,7 @@ type parseCost struct {
 
 type openKey struct {
 	column, pathBytes int
-	siblings          keySet // In a block mapping, these are its keys so far.
+	siblings          keySet // the keys seen so far in the same mapping, if that has no braces
 }
 
 type keySet map[string]bool
@@ -120,7 +124,8 @@ func (c *parseCost) addKey(key *token.Token) {
 	c.keys = append(c.keys, openKey{key.Position.Column, c.path() + len(key.Value) + 1, siblings})
 }
 
-// closeBlockKeys ends the values of the keys at or beyond a column, and returns the siblings of the outermost.
+// closeBlockKeys removes the open keys that start at or beyond a column, because a token in that column ends their
+// values. It returns the siblings of the outermost removed key. Inside brackets it does nothing.
 func (c *parseCost) closeBlockKeys(column int) (siblings keySet) {
 	for len(c.brackets) == 0 && len(c.keys) > 0 && c.keys[len(c.keys)-1].column >= column {
 		siblings = c.keys[len(c.keys)-1].siblings
@@ -155,7 +160,8 @@ func (c *parseCost) endFlowEntry(t, previous *token.Token) {
 	}
 }
 
-// lacksBlockValue reports whether a dash or a colon is followed by something that is not indented below it.
+// lacksBlockValue reports whether indicator is a dash or a colon without a value. That is so if the next token is
+// not indented further than the dash, or than the colon's key.
 func (c *parseCost) lacksBlockValue(indicator, next *token.Token) bool {
 	column := next.Position.Column
 	if indicator.Type == token.MappingValueType && next.Type == token.SequenceEntryType {

@@ -17,9 +17,10 @@ var quoted = regexp.MustCompile(`"[^"]*"|'[^']*'`)
 type line struct {
 	number int
 	isItem bool   // isItem is true if the line begins with the dash of a list item.
-	key    string // key has any quotes, and is "" if the line does not begin with a key.
+	key    string // key includes its quotes, if any. It is "" if the line does not begin with a key.
 	value  string // value is the text after the key, without a comment.
-	// indent counts the leading spaces, and keyOffset also the dash of a list item.
+	// indent counts the leading spaces. keyOffset is where the key starts, which is after the dash in "- key:
+	// value".
 	indent, keyOffset int
 	// list and mapping are set by [arrange]. They identify the blocks to which the line's dash and key belong,
 	// by the number of the block's first line. Both are 0 if the line fits into no block.
@@ -39,7 +40,9 @@ func (l *line) shift(spaces int) {
 func contentLines(text string) (lines []line) {
 	number := 0
 	openBrackets := 0
-	literalOffset := -1 // This is the offset of a key whose value, after | or >, may still continue.
+	// While the lines may belong to a multi-line string (after | or >), literalOffset is the offset of its key.
+	// Otherwise it is -1.
+	literalOffset := -1
 	for raw := range strings.Lines(text) {
 		number++
 		content := strings.TrimSpace(raw)
@@ -83,21 +86,22 @@ func unclosedBrackets(text string) int {
 
 // block is a list or mapping that is written with indentation instead of brackets.
 type block struct {
-	offset      int // offset is that of each dash or key.
+	offset      int // offset is the indentation of the block's dashes or keys.
 	isList      bool
 	first, last int // first and last are the indexes of the lines that start its first and its latest entry.
 }
 
-// misfitCost is the oddity of a line that fits into no block. It outweighs any unusual but valid indentation nearby.
+// misfitCost is what a line that fits into no block adds to the score of [arrange]. It is high enough to outweigh
+// any unusual but valid indentation nearby.
 const misfitCost = 100
 
 // arrange assigns each line to its blocks. It returns the blocks that are open at the end, outermost first, and
 // a score for how odd the indentation is. The score is 0 if every block is indented alike and no key lacks a value.
 func arrange(lines []line) (open []block, oddity int) {
-	// These count the blocks by how much further they are indented than their key. Two spaces start with a
-	// vote, so that they win in a short file.
+	// These maps count the blocks by their step, which is how much further a block is indented than its key. A
+	// step of two spaces starts with a count of 1, so that it is the most common step in a short file.
 	mappingSteps, listSteps := map[int]int{2: 1}, map[int]int{}
-	var parent *line // This is the line above, if its key has no value yet.
+	var parent *line // This is the line above, if it has a key without a value.
 	for i := range lines {
 		l := &lines[i]
 		l.list, l.mapping = 0, 0
