@@ -13,7 +13,9 @@ import (
 )
 
 // Guards against reports that bury or omit the code of a plugin. The plugins are in another module, as a
-// user's are, and what is required of their reports is in docs/reference/go-tests.md.
+// user's are. If a plugin has run, the table must have the steps of the plugin and of the test, the start of each
+// request, every preemption and each deadline that expires. It leaves out the steps in which the test only starts
+// and awaits its requests. It also leaves out the node's own steps, unless they conflict with a preempted goroutine.
 func TestManualReportsShowThePlugin(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
