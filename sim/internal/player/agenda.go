@@ -24,7 +24,7 @@ type agenda struct {
 	end time.Duration
 	// started counts, by index, the repetitions of each step that have started without an error.
 	started []int
-	// timetable has the part of timed that other goroutines need.
+	// timetable has the faults and "end" steps among timed, for the goroutines that end faults.
 	timetable *timetable
 }
 
@@ -63,11 +63,13 @@ func (p *Player) planSteps() {
 	p.plannedEnd.Store(int64(a.end))
 }
 
-// scheduleAfter schedules the steps that wait for the step with the given ID, which has just ended. A step
-// that would end a lifted fault is inconclusive, because the file means that fault to last until then.
+// scheduleAfter schedules the steps that wait for the step with the given ID, which has just ended. If one of them
+// is an "end" step for a fault that the player has already lifted (see [Player.liftFaults]), it is reported as
+// inconclusive instead. The file meant that fault to last until this step, but it ended earlier.
 func (p *Player) scheduleAfter(id string) {
 	a := &p.agenda
-	endedAt := p.Now() // A live clock moves on, and steps with the same "at" must get the same instant.
+	// Read the clock only once. The wall clock moves on, and steps with the same "at" must get the same time.
+	endedAt := p.Now()
 	for _, number := range a.after[id] {
 		s := &p.script.file.Steps[number]
 		if s.End != nil && slices.ContainsFunc(p.lifted, func(f *Fault) bool { return f.isEndedBy(s.End) }) {
@@ -81,7 +83,8 @@ func (p *Player) scheduleAfter(id string) {
 	p.plannedEnd.Store(int64(a.end))
 }
 
-// awaitsResponse reports whether a step waits for a request that has been sent, and so can still start.
+// awaitsResponse reports whether some step waits, with "after", for a request step whose repetitions have all been
+// sent. The waiting step can still start, once the responses have arrived.
 func (p *Player) awaitsResponse() bool {
 	for number, started := range p.agenda.started {
 		s := &p.script.file.Steps[number]

@@ -13,7 +13,7 @@ import (
 
 // occasion says when an expectation is evaluated. The zero value is the end of the run.
 type occasion struct {
-	start   check.Time // start is when the expectation's step began. An exploration has no such time.
+	start   check.Time // start is when the expectation's step began. It is unset in an exploration.
 	request string     // request describes that step, if it sends a request.
 }
 

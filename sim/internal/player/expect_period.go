@@ -15,8 +15,8 @@ func latenciesReadBy(programs []*scenario.Program) load.Latencies {
 }
 
 // periodReader returns a [scenario.Env.Period] for the present moment. It serves expressions such as
-// load.web.from(10s) and load.web.during(outage). It counts each period once, although a report evaluates
-// the parts of an expression again.
+// load.web.from(10s) and load.web.during(outage). The function caches the metrics of each period, because the
+// parts of an expression are evaluated again to describe its result.
 func (p *Player) periodReader(want load.Latencies) func(string, scenario.Period) scenario.LoadAnswer {
 	var counted sync.Map
 	return func(name string, period scenario.Period) scenario.LoadAnswer {

@@ -16,7 +16,8 @@ const symptomSeparator = ", "
 // noResponseSymptom stands for status 0, and for the searches of a load whose client gave up.
 const noResponseSymptom = "no response"
 
-// These are the metrics of a load that each way of not being served changes.
+// A search that is not served gets a 429, gets an error, or is given up by its client. For each of the three
+// cases, these lists name the metrics of a load that such a search changes.
 var (
 	metricsOf429s = []string{
 		"served", "refused", "refused_share", "throttled", "throttled_share", "rejected", "status_429", "status_429_share",
@@ -25,13 +26,15 @@ var (
 	metricsOfGivingUp = []string{"served", "gave_up"}
 )
 
-// symptomsOf returns the sorted parts of the [check.Result.Symptom] of a failed expectation in a run. They name
-// no request and no load, so that one outage, which hits other searches with each seed, stays one failure.
+// symptomsOf returns the sorted parts of a failed expectation's [check.Result.Symptom], such as "status 503". It
+// returns nil in an exploration. The parts name no request and no load, because one outage hits different searches
+// with each seed, and should still count as the same failure.
 func (p *Player) symptomsOf(e evaluation, vars map[string]any) []string {
 	if p.script.explored || e.Verdict != check.Failed || e.Kind == check.Fails {
 		return nil
 	}
-	symptoms := failedStatuses(vars) // An expectation in the step of a request has the fields of its response.
+	// If the expectation belongs to a request step, vars has the fields of that request's response.
+	symptoms := failedStatuses(vars)
 	for _, id := range e.Responses.Items() {
 		symptoms = append(symptoms, failedStatuses(fieldsOf(vars[id]))...)
 	}
@@ -61,8 +64,9 @@ func failedStatuses(fields map[string]any) (statuses []string) {
 	return statuses
 }
 
-// loadSymptoms says whether the searches of loads that a condition counts had 429s, errors or no response. A
-// condition on 429s says nothing about errors, and the reverse.
+// loadSymptoms returns the symptoms of the loads whose metrics a condition reads: "status 429", "errors" or "no
+// response". It includes a symptom only if such searches occurred, and can change a metric that the condition
+// reads. For example, a condition on load.web.throttled never gets the symptom "errors".
 func (p *Player) loadSymptoms(condition *scenario.Program, vars map[string]any) (symptoms []string) {
 	for name, value := range fieldsOf(vars["load"]) {
 		isRead := func(metric string) bool { return condition.Reads("load." + name + "." + metric) }
@@ -87,9 +91,9 @@ func (p *Player) loadSymptoms(condition *scenario.Program, vars map[string]any) 
 	return symptoms
 }
 
-// periodsReadBy returns the metrics of each period of a load that a condition selects, as load.web.until(5s)
-// does, or else those of the whole load. The bounds of a period can be computed, so it evaluates the condition
-// again and records them.
+// periodsReadBy returns the metrics of each period of a load that a condition selects, as load.web.until(5s) does.
+// If the condition selects no period, it returns the metrics of the whole load. The bounds of a period can be
+// expressions, so periodsReadBy evaluates the condition again and records the periods that it asks for.
 func (p *Player) periodsReadBy(condition *scenario.Program, load string, vars map[string]any) (periods []scenario.LoadAnswer) {
 	count := p.periodReader(latenciesReadBy([]*scenario.Program{condition}))
 	env := scenario.Env{Loads: map[string]scenario.LoadAnswer{}}

@@ -10,14 +10,15 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// skippedFaults tracks the faults of a drawn file that injected nothing, as when their node was already
-// down. Such a fault still ends when it would have, so that the steps after it keep their times. The
-// history, the timeline and the invariants know nothing of it.
+// skippedFaults tracks the faults that injected nothing in a drawn file (see [Script.AllowCollisions]), for
+// example because their node was already down. Such a fault still ends when it would have ended, so that the steps
+// which wait for it with "after" keep their times. The history, the timeline and the invariants know nothing of
+// it.
 type skippedFaults struct {
 	injections atomic.Int64 // faults that the backend has reported, with or without an end
 	pending    InForce[Fault]
-	// injected has each *scenario.Action of a lasting fault whose time has come, and whether it has ever
-	// injected anything.
+	// injected maps the *scenario.Action of a lasting fault to a bool, which is true if any of its repetitions has
+	// injected anything. A step has no entry until its time has come.
 	injected sync.Map
 }
 
@@ -42,8 +43,9 @@ func (p *Player) skip(a *scenario.Action) {
 		one.Crashed = a.Crash.Node
 	}
 	p.skipped.injected.LoadOrStore(a, false)
-	// The timer below changes the order of later events, and the same file with constants has none. So it is
-	// started only for a step that waits.
+	// Track the skipped fault only if another step waits for it. The timer below changes the order of later
+	// events. The same file with the drawn values written as constants starts no such timer, and should give the
+	// same run.
 	if p.agenda.after[l.ID] == nil {
 		return
 	}
@@ -86,8 +88,9 @@ func (p *Player) endSkippedBy(e *scenario.End) {
 // duringCall matches the period of a fault in an expression, and captures the fault's id.
 var duringCall = regexp.MustCompile(`\.\s*during\s*\(\s*["']?([^"'()\s]+)`)
 
-// lacksPeriod returns c as not checked, and true, if an expectation reads the period of a fault that was
-// skipped and never injected. That period is empty, so any verdict would only reflect the collision.
+// lacksPeriod reports whether an expectation reads the period of a skipped fault, as load.web.during(outage) does.
+// If so, it also returns c with the verdict "not checked". The fault never injected anything, so its period is
+// empty, and a pass or a failure would say nothing about the cluster.
 func (p *Player) lacksPeriod(c check.Result, e scenario.Expression) (check.Result, bool) {
 	if p.script.mayCollide == nil {
 		return c, false

@@ -8,15 +8,18 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// A timetable tells the goroutines that end faults what the driver has planned for their instant. Its times are the
-// planned ones, so it also serves a live run, in which nothing is exactly on time. The zero value is empty.
+// A timetable lists the faults and "end" steps that are planned for each time. A goroutine that is about to end a
+// fault looks up in it which other faults start at the same instant; see fault_ties.go. It has planned times
+// instead of clock readings, so it also works in a live run, in which nothing is exactly on time. The zero value
+// is empty.
 type timetable struct {
 	mu       sync.Mutex
 	instants map[time.Duration]*instant
 	current  time.Duration // planned time of the latest step that is a fault or an "end"
 }
 
-// An instant has the file's faults and "end" steps that are planned for one time.
+// An instant has the file's faults and "end" steps that are planned for one time. unstarted lists the faults that
+// the player has not tried to start yet.
 type instant struct {
 	unstarted []*scenario.Action // faults
 	started   chan struct{}      // started is closed when unstarted becomes empty.
@@ -48,7 +51,7 @@ func (t *timetable) plan(at time.Duration, a *scenario.Action) {
 	in.unstarted = append(in.unstarted, a)
 }
 
-// markStarted records that the driver is done with a step, whether or not that could start.
+// markStarted records that the player has tried to start a step, whether or not that succeeded.
 func (t *timetable) markStarted(at time.Duration, a *scenario.Action) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -57,14 +60,15 @@ func (t *timetable) markStarted(at time.Duration, a *scenario.Action) {
 		return
 	}
 	if i := slices.Index(in.unstarted, a); i >= 0 {
-		in.unstarted = slices.Concat(in.unstarted[:i], in.unstarted[i+1:]) // Others may be reading the old list.
+		in.unstarted = slices.Concat(in.unstarted[:i], in.unstarted[i+1:]) // Copy it, since snapshots share the old list.
 		if len(in.unstarted) == 0 {
 			close(in.started)
 		}
 	}
 }
 
-// abandon drops the faults that have not started, so that no end waits for them.
+// abandon drops the faults that have not started, so that no goroutine waits for them before it ends another
+// fault.
 func (t *timetable) abandon() {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -51,10 +51,12 @@ func (e *Effect) Uncertain(why string) { e.note(&e.uncertain, why) }
 // step took effect.
 func (e *Effect) Partly(format string, args ...any) { e.note(&e.partly, fmt.Sprintf(format, args...)) }
 
-// LeftOut is like [Effect.Partly] for nodes that the step has skipped. It hides no reason about the other nodes.
+// LeftOut is like [Effect.Partly] for nodes that the step has skipped. It causes a separate warning, so the step
+// can also get a warning about its other nodes.
 func (e *Effect) LeftOut(why string) { e.note(&e.leftOut, why) }
 
-// Left is like [Effect.Done] for a leave, whose node stops even if its removal fails.
+// Left is like [Effect.Done] for a "leave" step. err says why the node's removal from the cluster was not
+// confirmed. The node stops even then, so the warning says that the step had only part of its effect.
 func (e *Effect) Left(err error) {
 	e.Done(err)
 	if err != nil {

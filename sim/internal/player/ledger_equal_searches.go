@@ -6,8 +6,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// Pool records for each of the given searches what has been recorded for any of them: whether it had
-// an effect, and which limits it met. It is for equal searches, each of which stands for the others.
+// Pool merges the records of the given searches, so that each has the effects and the limits that any of them has
+// had. It is for the searches of equal actors in an exploration. The explorer skips schedules that only swap such
+// actors, so what happened to one of the searches could have happened to each.
 func (l *Ledger) Pool(searches []*scenario.Action) {
 	for _, to := range searches {
 		for _, from := range searches {
@@ -25,7 +26,7 @@ func (l *Ledger) CheckNames(a *scenario.Action) (names []string) {
 	return names
 }
 
-// include records for e what has been recorded for another effect.
+// include adds the record of another search step to e.
 func (e *Effect) include(other *Effect) {
 	if other.WasHit() {
 		e.Hit()

@@ -12,8 +12,9 @@ type differences struct {
 	mu       sync.Mutex
 	messages []string // They are sorted and distinct.
 
-	// These are sets of [partitionedLink]: those that have lost a request, and those whose sender has declared
-	// the receiver dead. Only the end of the run shows whether a link is in both.
+	// These are sets of [partitionedLink]. lossyLinks has the links that have lost a request, and deadLinks those
+	// whose sender has declared the receiver dead. A link that is only in lossyLinks causes [shortPartitionNote].
+	// A link can enter deadLinks later, so the two sets are compared at the end of the run.
 	lossyLinks, deadLinks sync.Map
 }
 

@@ -46,7 +46,9 @@ type evaluations struct {
 	failed failures
 	worst  evaluation // Of several failures, this is the earliest.
 
-	symptoms []string // those of all failures, so that an early 429 hides no later 503
+	// symptoms has the symptoms of all failed repetitions. With only those of worst, an early 429 would hide a
+	// later 503.
+	symptoms []string
 }
 
 func (e *evaluations) add(start time.Duration, c evaluation) {
@@ -87,8 +89,9 @@ func repetitionsOf(f *scenario.File) map[*scenario.Action]*repetitions {
 	return all
 }
 
-// add counts the response to a request that was sent at the given time. A client that the scenario
-// disconnected on purpose has not failed, and neither has a request whose status e asks for. e may be nil.
+// add counts the response to a request that was sent at the given time. A request does not count as failed if the
+// scenario disconnected its client on purpose, or if one of the step's expectations e asks for that failure. e may
+// be nil.
 func (r *repetitions) add(sent time.Duration, answer any, e *expected) {
 	fields := scenario.AnswerVars(answer) // Responses have several types, which all have the fields read here.
 	status := fields["status"].(int)
@@ -113,8 +116,9 @@ func (e *expected) asksForFailure(response map[string]any) bool {
 	})
 }
 
-// reports says whether the expectation already accounts for some failures: it failed on the status, as
-// often as they occurred, and first in the same repetition.
+// reports says whether this expectation's own message already describes the failed requests f, so that they need
+// no note. That is so if it failed on a condition about the status, as many times as f counts, and first in the
+// same repetition.
 func (e *evaluations) reports(f failures) bool {
 	return e.failed == f && reads(e.worst.unmet, "status")
 }
@@ -139,8 +143,8 @@ func (r *repetitions) describeFailures(expectations []evaluations) string {
 	return strings.Join(texts, "; ")
 }
 
-// repetitionNotes returns a note for each repeated request that failed at least once. It is no warning,
-// because many scenarios repeat a write across a fault, and mean some repetitions to fail. A step that
+// repetitionNotes returns a note for each repeated request that failed at least once. It is only a note, and not a
+// warning, because many scenarios repeat a write during a fault, and intend some repetitions to fail. A step that
 // never took effect needs no note: it has a warning, unless an expectation checks for its failure.
 func (p *Player) repetitionNotes() (notes []result.Warning) {
 	for _, a := range p.script.actions {

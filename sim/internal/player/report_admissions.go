@@ -37,7 +37,7 @@ type admissions struct {
 	groups map[string]*cluster.Group
 }
 
-// nodeAndGroup is a map key made of a node and a workload group. An empty field is a wildcard: place{node:
+// nodeAndGroup is a map key made of a node and a workload group. An empty field is a wildcard: nodeAndGroup{node:
 // "d1"} means any group on node d1.
 type nodeAndGroup struct{ node, group string }
 

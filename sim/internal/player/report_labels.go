@@ -23,8 +23,9 @@ const (
 type labeler struct {
 	file    *scenario.File
 	changes []change // They are sorted by start time.
-	named   []string // These texts of changes have been part of a label.
-	// stoppedAt is when the run was stopped, or forever. A ramp's later rates were never reached.
+	named   []string // named has the text of each change that a label has mentioned so far.
+	// stoppedAt is when the run was stopped, or forever. A label omits the rates that a ramp would have reached
+	// later.
 	stoppedAt time.Duration
 }
 
@@ -35,11 +36,13 @@ type mention struct {
 }
 
 // next returns the label of the period from..until, such as `load "web" starts; ongoing: crash of d1`. The label
-// first names the faults and configuration changes that begin in the period or, if there are none, the faults
-// that have just ended. A merged period also names the faults that end within it. The label then names the loads
-// that start or end, the rates of ramps, and what is ongoing.
+// first names the faults and configuration changes that begin in the period or, if there are none, the faults that
+// have just ended. If merged is set, the period combines several for lack of rows, and its label also names the
+// faults that end within it. The label then names the loads that start or end, the rates of ramps, and what is
+// ongoing.
 //
-// The brief label does not repeat a long text that an earlier label has. It is "" if it is no shorter.
+// brief is the same label, but abbreviates each long text that an earlier label already has. It is "" if nothing
+// was abbreviated.
 func (l *labeler) next(from, until time.Duration, merged bool) (label, brief string) {
 	recent, ongoing := l.mentions(from, until, merged)
 	recent, ongoing = firstMentions(recent), firstMentions(ongoing)
@@ -81,7 +84,8 @@ func (l *labeler) next(from, until time.Duration, merged bool) (label, brief str
 	return join(texts), join(briefTexts)
 }
 
-// firstMentions returns the mentions that a label has room for, and one that counts the others.
+// firstMentions returns the first [namedChanges] mentions. If there are more, it adds a last one such as "2 more
+// changes".
 func firstMentions(all []mention) []mention {
 	if len(all) <= namedChanges {
 		return all
@@ -183,7 +187,8 @@ func (s *bundle) differsOnlyInNode(other bundle) bool {
 	return other.node != "" && s.times == other.times && strings.Replace(s.text, s.node, other.node, 1) == other.text
 }
 
-// mention names changes that begin or are in force in the period that starts at from.
+// mention returns the part of a label that names the bundle, for the period that starts at from. The bundle's
+// changes begin in that period, or are still in force in it.
 func (s *bundle) mention(from time.Duration) mention {
 	m := mention{text: s.text, suffix: s.note, earlier: s.from < from && s.times == 1}
 	switch {
@@ -209,11 +214,13 @@ func (s *bundle) mention(from time.Duration) mention {
 	return m
 }
 
-// abbreviation returns the first words of a long text, as few as tell it from the other texts. That
-// is usually the kind of the fault, such as "partition ...".
+// abbreviation returns the first words of a long text, as few as are needed to distinguish it from the other
+// texts. That is usually the kind of the fault, such as "partition ...".
 func abbreviation(text string, others []string) string {
 	words := strings.Fields(text)
-	if len(text) <= longMention || strings.ContainsAny(words[0], "0123456789") { // A node's name is no kind.
+	// Keep a short text whole, and also one that begins with a node's name, since "d1 ..." would not say what
+	// happened.
+	if len(text) <= longMention || strings.ContainsAny(words[0], "0123456789") {
 		return text
 	}
 	for n := 1; n < len(words); n++ {

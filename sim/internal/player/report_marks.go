@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// marks has every time at which a period of the timeline may start. The periods are only chosen after the
-// run, so whatever is summed during the run is summed from one mark to the next. The zero value has only
-// time 0. It is safe for concurrent use.
+// marks has every time at which a period of the timeline may start. The periods are only chosen after the run. So
+// data that is collected during the run is summed for each interval between two marks, and those sums are later
+// combined into periods. The zero value has only time 0. It is safe for concurrent use.
 type marks struct {
 	mu    sync.Mutex
 	times []time.Duration // The times are sorted.
@@ -22,7 +22,7 @@ func (m *marks) add(at time.Duration) {
 	}
 }
 
-// latest returns the last mark that is not after a time.
+// latest returns the last mark at or before the given time.
 func (m *marks) latest(at time.Duration) time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -10,9 +10,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// ReportSoFar replaces [Player.Report] in a run that is stopped at the scenario time now. It fills r with
-// the loads and the timeline so far. An expectation that was not yet due is not checked, and has why as
-// its message.
+// ReportSoFar replaces [Player.Report] in a run that is stopped at the scenario time now. It fills r with the
+// loads and the timeline so far. An expectation that was not yet due gets the verdict "not checked", with the
+// argument why as its message.
 //
 // ReportSoFar reads no clock and waits for nothing. So it works while the run goes on or hangs, and from
 // outside a simulation.
@@ -67,8 +67,8 @@ func (p *Player) stepChecksSoFar(why string) []check.Result {
 	return checks
 }
 
-// changesUntil returns the changes as they were known at a time: none begins later, and those that had
-// not ended last forever.
+// changesUntil returns the changes as they were known at the time end. It drops the changes that begin later, and
+// sets the end of those that were still in force to [forever].
 func changesUntil(all []change, end time.Duration) []change {
 	all = slices.DeleteFunc(all, func(c change) bool { return c.from > end })
 	for i := range all {

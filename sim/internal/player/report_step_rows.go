@@ -30,7 +30,8 @@ func (p *Player) StepRows(r *result.Result) []result.StepRow {
 		Unfinished: !finished,
 	}
 	for _, a := range p.StepLog.Actions() {
-		// Some faults only record their effect when they end, which those of an unfinished run have not.
+		// Only a finished run can say that a step had no effect. Some faults record their effect only when they
+		// end, and in an unfinished run they may still be active.
 		summary := steplog.Summary{Text: p.rowText(a), NoEffect: finished && !p.EffectOf(a).WasHit()}
 		summary.Unconfirmed = p.EffectOf(a).reasonsSoFar().unconfirmed != ""
 		summary.MayNotStart = p.script.mayCollide[a]
@@ -103,13 +104,15 @@ func (p *Player) rowText(a *scenario.Action) string {
 	return strings.Join(words, " ")
 }
 
-// actionText is like [scenario.Action.String], but quotes a name for the reader's sake, and not because YAML needs it.
+// actionText is like [scenario.Action.String], but decides differently which names to quote. String quotes a name
+// if YAML requires that, and actionText if the reader needs it.
 func actionText(a *scenario.Action) string {
 	name := subjectOf(a)
 	if name == "" {
 		return a.String()
 	}
-	// These name a step. Without quotes, a name such as "first" or "rejected" would read as part of the sentence.
+	// For these actions, the name is a step's id. Without quotes, a name such as "first" or "rejected" would read
+	// as part of the sentence.
 	if a.Search != nil || a.OpenPit != nil || a.GetGroups != nil || a.End != nil {
 		return fmt.Sprintf("%s %q", a.Name(), name)
 	}
@@ -157,7 +160,7 @@ func (a asInFile) String() string {
 	return string(text)
 }
 
-// defaultVia returns the node that receives the requests which name none.
+// defaultVia returns the node that receives a step's request if the step has no "via".
 func (p *Player) defaultVia() string {
 	if p.script.file.Cluster.Coordinators > 0 {
 		return "c1"

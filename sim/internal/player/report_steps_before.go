@@ -8,12 +8,13 @@ import (
 	"github.com/wlmsim/wlmsim/internal/english"
 )
 
-// stepsBefore names the steps that opened the period in which a time lies, such as "crash of d2". It returns
-// "" if the start of the run or a load opened it. The time is in seconds.
+// stepsBefore names the latest steps that began or ended at or before a time, such as "crash of d2". These are the
+// steps that opened the timeline's period at that time. It returns "" if the start of the run or a change of a
+// load opened the period. The time is in seconds.
 //
-// It reads the changes instead of the timeline's periods, because a merged period may have steps that came
-// after that time. It passes over the verdicts of failure detection, which only follow from a step, and
-// likewise over the end of a hold whose node went down, and of an outage whose node was replaced.
+// It reads the changes instead of the timeline's periods, because a merged period may have steps that came after
+// that time. It ignores what is only a consequence of another step: the decisions of failure detection, the end of
+// a hold whose node went down, and the end of an outage whose node was replaced.
 func stepsBefore(all []change, seconds float64) string {
 	all = slices.DeleteFunc(slices.Clone(all), func(c change) bool { return c.verdict })
 	for i := range all {
@@ -45,7 +46,8 @@ func stepsBefore(all []change, seconds float64) string {
 	var names []string
 	for _, s := range bundles(begun) {
 		name := s.text + s.note
-		if strings.ContainsAny(name, ":|") { // Its end would be lost in the sentence that follows.
+		// Quote a name with punctuation of its own, or the reader could not tell where it ends in the sentence.
+		if strings.ContainsAny(name, ":|") {
 			name = `"` + name + `"`
 		}
 		names = append(names, name)

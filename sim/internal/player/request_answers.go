@@ -74,7 +74,8 @@ func (a *answers) all() map[string]any {
 // Resume copies the group and rule IDs and the stored responses from another player, so that p can
 // continue where that player stopped. It must be called before [Player.Start].
 func (p *Player) Resume(from *Player) {
-	if p.IDs == nil { // A zero Player serves only to keep the copy.
+	// p is a zero Player if the caller only uses it to store the copy.
+	if p.IDs == nil {
 		p.IDs = &IDs{}
 	}
 	p.IDs.copyFrom(from.IDs) // The pointer must stay, since p.builder and p.pending share it.

@@ -15,12 +15,12 @@ type stopped struct {
 	ctx context.Context
 }
 
-// MarkStopped records that the run of a Go test has ended at a time of the scenario's clock. It must be
-// called outside the run's bubble.
+// MarkStopped records that the run of a Go test has ended at a time of the scenario's clock. It must be called
+// outside the run's synctest bubble.
 //
-// The test can still call its cluster, as from t.Cleanup. But Go ends the whole process if a bubble's channel
-// or timer is used from outside, which even the Err method of a context does. So the methods that a test can
-// reach check [Player.Stopped] first.
+// The test can still call its cluster, as from t.Cleanup. But Go ends the whole process if a bubble's channel or
+// timer is used from outside the bubble, and even the Err method of a context uses a channel. So the methods that
+// a test can reach check [Player.Stopped] first.
 func (p *Player) MarkStopped(at time.Duration) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(p.ctx))
 	cancel()
@@ -29,6 +29,7 @@ func (p *Player) MarkStopped(at time.Duration) {
 
 // Stopped reports whether [Player.MarkStopped] has been called.
 func (p *Player) Stopped() bool {
-	// An explored run is never marked, and one more atomic operation would change its schedules.
+	// Skip the atomic load when schedules are explored. MarkStopped is never called then, and one more atomic
+	// operation would change the schedules.
 	return !p.script.explored && p.stopped.Load() != nil
 }

@@ -11,13 +11,15 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// A Receipt lets a backend say where in the cluster's history a write took effect, which no response tells.
-// It serves the notes, and as a hint to the linearizability check. It never changes what is sent.
+// A Receipt lets a backend say in which version of the cluster state a write took effect, which the HTTP response
+// does not tell. The player uses it for the note about overtaken writes, and the linearizability check uses it as
+// a hint. It never changes what is sent.
 type Receipt struct {
 	// Version returns the version of the cluster state that the write produced, or 0 if there is none. It is
 	// called at the end of the run. It stays nil if the write certainly changed nothing.
 	Version func() uint64
-	// InvalidIn lists the versions that can have caused the write's error, oldest first.
+	// InvalidIn is set for a write that got an error. It lists the versions of the cluster state in which the
+	// write would get that error, oldest first.
 	InvalidIn []uint64
 }
 
@@ -28,7 +30,8 @@ func WithReceipt(ctx context.Context, r *Receipt) context.Context {
 	return context.WithValue(ctx, receiptKey{}, r)
 }
 
-// ReceiptOf returns the receipt of a request, or nil if it is no write of a step.
+// ReceiptOf returns the receipt of a request, or nil if the request is not from a step that changes a group or a
+// rule.
 func ReceiptOf(ctx context.Context) *Receipt {
 	r, _ := ctx.Value(receiptKey{}).(*Receipt)
 	return r
@@ -41,15 +44,16 @@ type writeOrder struct {
 	writes []returnedWrite
 }
 
-// unseen is later than any version.
+// unseen stands in for a version that is unknown or does not matter. It compares as later than any real version.
 const unseen = math.MaxUint64
 
-// returnedWrite is a write that the cluster may have examined.
+// returnedWrite is a write whose request has returned, and which a leader may have applied or found invalid.
 type returnedWrite struct {
 	step    *scenario.Action
 	number  int // see [write]
 	receipt Receipt
-	// builtFrom is the version of the state that the request copied from, or unseen.
+	// builtFrom is the version of the cluster state from which the request copied values, or unseen if it copied
+	// none; see [writeRequest.copiesState].
 	builtFrom uint64
 	outcome   writeOutcome
 }
@@ -69,8 +73,9 @@ func (o *writeOrder) add(w *write, r *writeRequest, outcome writeOutcome, receip
 	o.writes = append(o.writes, one)
 }
 
-// receiptByResponse serves nodes that are reached over HTTP. They tell no versions, so the position of the
-// response among all stands in.
+// receiptByResponse makes up a receipt for a write to a node that is reached over HTTP. Such a node does not say
+// which version a write produced. The response's position among the responses to all writes is used as the version
+// instead.
 func receiptByResponse(outcome writeOutcome, position uint64) Receipt {
 	switch outcome {
 	case writeInvalid:
@@ -89,9 +94,12 @@ func (o *writeOrder) inStepOrder() []returnedWrite {
 	return writes
 }
 
-// ResolveReceipts fixes the version of each write, and must precede a backend's own calls of [Receipt.Version].
-// Equal writes of unknown outcome, such as two deletions, fit the same commit, and the first to look for it gets
-// it. That must be the earlier step, or a note could call it overtaken.
+// ResolveReceipts calls [Receipt.Version] for each write, in the order of their steps. A backend must call it
+// before it calls any Version function itself.
+//
+// The order matters for equal writes whose outcome is unknown, such as two deletions of one group. Both match the
+// same commit, and the write whose Version is called first claims it. If that were the later step, a note could
+// wrongly say that the earlier step was overtaken.
 func (p *Player) ResolveReceipts() {
 	for _, w := range p.writeOrder.inStepOrder() {
 		if w.receipt.Version != nil {
@@ -100,10 +108,10 @@ func (p *Player) ResolveReceipts() {
 	}
 }
 
-// overtaken returns the steps that the cluster examined too late for a later step on their target to build
-// on them.
+// overtaken returns the steps whose write was overtaken by that of a later step on the same group or rule. That
+// is, the later write was applied to, or built from, a cluster state that did not reflect the earlier write yet.
 func (o *writeOrder) overtaken() (steps []*scenario.Action) {
-	byTarget := map[target][]placedWrite{} // sorted by their field after
+	byTarget := map[target][]placedWrite{} // Each list is sorted by placedWrite.after.
 	for _, returned := range o.inStepOrder() {
 		t := targetOf(returned.step)
 		earlier := byTarget[t]
@@ -129,12 +137,14 @@ func (o *writeOrder) overtaken() (steps []*scenario.Action) {
 type placedWrite struct {
 	step    *scenario.Action
 	invalid bool
-	before  uint64 // the newest version that it has built on, or unseen
-	after   uint64 // the version that it left behind, or 0 if no leader examined it
+	before  uint64 // the newest version whose changes the write took into account, or unseen
+	after   uint64 // the version that it produced or was found invalid in, or 0 if there is none
 }
 
-// placeAfter places w. If several versions explain its error, it prefers the first that follows the
-// earlier writes, since the outcome is then that of the file's order.
+// placeAfter works out between which versions of the cluster state w took place. earlier has the writes of earlier
+// steps to the same target. If w got an error that several versions could have caused, placeAfter chooses the
+// first version that includes the earlier writes, if there is one. The error is then consistent with the file's
+// order, and no step is reported as overtaken.
 func (w returnedWrite) placeAfter(earlier []placedWrite) placedWrite {
 	placed := placedWrite{step: w.step, invalid: w.outcome == writeInvalid, before: w.builtFrom}
 	if w.receipt.Version != nil {
@@ -143,7 +153,7 @@ func (w returnedWrite) placeAfter(earlier []placedWrite) placedWrite {
 	switch candidates := w.receipt.InvalidIn; {
 	case placed.after > 0:
 		placed.before = min(placed.before, placed.after-1)
-	case w.outcome == writeUnknown: // It has changed nothing, and nobody saw why.
+	case w.outcome == writeUnknown: // It was never committed, and no error says which state it met.
 		placed.before = unseen
 	case len(candidates) > 0:
 		first := 0

@@ -11,18 +11,19 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// A write is one execution of a step that changes a group or a rule. It is undecided until a response tells
-// its outcome, or the cluster state shows its commit. Beside a lagging node, that can take minutes.
+// A write is one execution of a step that changes a group or a rule. It is undecided until a response tells its
+// outcome, or the cluster state shows its commit. While a node is slow to apply cluster states, that can take
+// minutes.
 type write struct {
 	step   *scenario.Action
 	number int // position among all writes, in the order of their steps
 	began  time.Time
 
-	// released is closed when the write's first wait is over. previousReleased is that channel of the
-	// undecided write before it, or nil.
+	// released is closed when the write no longer waits to send its first request. previousReleased is the
+	// released channel of the previous undecided write to the same target, or nil.
 	released         chan struct{}
 	previousReleased <-chan struct{}
-	// recreates is set for a put_group that began beside an undecided deletion of its group.
+	// recreates is set for a put_group that began while a deletion of its group was undecided.
 	recreates bool
 
 	// The mutex of [pendingWrites] guards the following fields.
@@ -86,14 +87,15 @@ func (p *pendingWrites) reopen(w *write) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	w.sent = nil
-	// A change by a Go test's own client may have been taken for w's commit.
+	// Put w back if it was removed as decided. That happens if a Go test's own client has changed the target, and
+	// [pendingWrites.undecidedLocked] has mistaken that change for w's commit.
 	if !slices.Contains(p.byTarget[t], w) {
 		p.byTarget[t] = slices.Insert(p.byTarget[t], len(p.beforeLocked(w, t)), w)
 	}
 }
 
-// finish records that w has returned. A success also decides the earlier writes that were abandoned: if
-// they were in the leader's queue, they have left it.
+// finish records that w has returned. If w has succeeded, the earlier writes to its target that returned with an
+// unknown outcome count as decided too. If they ever were in the leader's queue, they have left it by now.
 func (p *pendingWrites) finish(w *write, outcome writeOutcome) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -114,8 +116,9 @@ func (p *pendingWrites) counts() (revision, sentLate int) {
 	return p.revision, p.sentLate
 }
 
-// tryToSend returns w's next request, which the caller must send at once, or nil if an earlier write holds
-// w back. correction is the form that the error of w's previous request has asked for.
+// tryToSend returns w's next request, which the caller must send at once, or nil if an earlier write holds w back.
+// correction is the form that [groupEncoder.correctionOf] has chosen after w's previous request, or noForm for the
+// first request.
 func (p *pendingWrites) tryToSend(w *write, backend Backend, n Node, correction groupForm) *writeRequest {
 	// Reading the state can take an HTTP request, so it happens outside the lock. A write that returns
 	// meanwhile would be neither in that state nor among the undecided ones, so the state is then read again.
@@ -132,9 +135,13 @@ func (p *pendingWrites) tryToSend(w *write, backend Backend, n Node, correction 
 	}
 }
 
-// stuckBefore returns the time before which an undecided write must have begun to count as stuck. Without
-// that bound, the timeouts of a line of writes would add up, and a wait could block the step that ends a pause.
-// There is none while a leader has queued changes, since later writes would only queue too.
+// stuckBefore returns a cutoff time. An undecided write that began before it counts as stuck, and later writes no
+// longer wait for it. Without a cutoff, the timeouts of writes that wait for each other would add up. A write
+// could also wait forever, if it waits because of a pause, and the step that ends this pause comes "after" the
+// write.
+//
+// While a leader has queued changes, stuckBefore returns the zero time, so that no write counts as stuck. A later
+// write would only join the same queue.
 func stuckBefore(backend Backend) time.Time {
 	if watcher, ok := backend.(QueueWatcher); ok && watcher.HasQueuedChanges() {
 		return time.Time{}
@@ -174,9 +181,10 @@ func (p *pendingWrites) tryToSendLocked(
 
 // undecidedLocked returns the writes to a target that precede w, and are not known to be in the state.
 //
-// Beside a lagging node, a write is committed long before its response arrives. A change of its target
-// proves that, but only if no other write was in flight. Finding the write's values in the state would prove
-// nothing, because a repeated step has the same ones.
+// It first forgets the writes whose commit the state shows. While a node is slow to apply cluster states, a write
+// is committed long before its response arrives. If the target has changed since the write's request was built,
+// that proves the commit, provided that no other write to the target was in flight. Finding the write's values in
+// the state would prove nothing, because an earlier repetition of the step has the same values.
 func (p *pendingWrites) undecidedLocked(w *write, t target, state *cluster.State) []*write {
 	p.removeLocked(t, func(e *write) bool {
 		return e.sent != nil && !e.overlapped && p.builder.hasChanged(t, e.sent.base, state)
@@ -189,24 +197,29 @@ const usualCommitTime = 250 * time.Millisecond
 
 // holdsBack reports whether a later write to the same target, with the request r, must wait for w.
 //
-// Waiting is the exception. It would hide the queue of updates that a scenario is meant to show, and let a
-// node that is cut off hold up the steps that go through healthy ones.
+// Most writes do not wait. If they did, updates would queue in the player instead of on the leader, where a
+// scenario may be meant to show them. A write through a partitioned node would also hold up the steps that go
+// through healthy nodes.
 func (w *write) holdsBack(later *write, r *writeRequest) bool {
 	if w.sent == nil {
 		return true
 	}
-	// Whichever is committed first would outdate what the other has copied.
+	// If either request has copied values from the cluster state, the commit of the other could make those values
+	// stale.
 	copies := w.sent.copiesState || r.copiesState
-	// A correction goes to the back of the leader's queue, and a write that has waited has lost its head start.
+	// The later write could overtake w in two cases. If w has to be sent again in another form, it goes to the
+	// back of the leader's queue. If w has had to wait, it may have been sent only just before the later write.
 	wouldOvertake := w.sent.mayNeedCorrection || w.waited
-	// After w's commit, the later write can be sent in its right form.
+	// If the later write's form depends on w's outcome, a short wait for w's commit saves sending it twice.
 	savesCorrection := r.mayNeedCorrection && time.Since(w.sent.at) < usualCommitTime
 	return (copies || wouldOvertake || savesCorrection) && !sameWrite(w.step, later.step)
 }
 
-// awaitsOtherTargetLocked reports whether w depends on a write to another target that the player itself
-// may delay, by a wait or a correction. Overtaking it would cause an error that the file's order does not.
-// A rule needs the new ID of a group that is being recreated, and a group cannot be deleted before its rules.
+// awaitsOtherTargetLocked reports whether w must wait for an earlier write to another group or rule. There are two
+// cases. A put_rule needs the new ID of a group that is being deleted and created again. A delete_group must
+// follow the delayed writes to the group's rules, since a group that has rules cannot be deleted. In both cases
+// the player itself may delay the earlier write, and w would then get an error that it would not get in the file's
+// order.
 func (p *pendingWrites) awaitsOtherTargetLocked(w *write, state *cluster.State, cutoff time.Time) bool {
 	if put := w.step.PutRule; put != nil {
 		recreates := func(e *write) bool { return e.recreates && e.worthWaitingFor(cutoff) }
@@ -232,8 +245,9 @@ func (p *pendingWrites) awaitsOtherTargetLocked(w *write, state *cluster.State, 
 	return false
 }
 
-// obstacleToRuleLocked returns why a rule step that is sent now may be invalid, or "". The API cannot say so
-// itself, because it knows only IDs, and nothing of other steps.
+// obstacleToRuleLocked returns the reason why a put_rule or delete_rule step may be invalid if it is sent now, or
+// "" if none is known. The API's error cannot give that reason, because the API sees only IDs, and knows nothing
+// of the other steps.
 func (p *pendingWrites) obstacleToRuleLocked(w *write, state *cluster.State) string {
 	if put := w.step.PutRule; put != nil && state.GroupNamed(put.Group) == nil {
 		earlier := p.beforeLocked(w, target{group: put.Group})
