@@ -7,8 +7,8 @@ import (
 	"github.com/wlmsim/wlmsim/internal/minheap"
 )
 
-// Activity says what clients are doing. It tells one that waits to retry from one that waits for a node.
-// Its times count from time 0 of the file.
+// Activity says what clients are doing. It distinguishes a client that waits to retry from a client that waits for
+// a node's response. Its times count from time 0 of the file.
 type Activity struct {
 	InFlight      int           // attempts that their node has not finished, even if the client has given up
 	OldestAttempt time.Duration // when the first of those began, if there is one
@@ -33,7 +33,7 @@ func (a *Activity) Add(other Activity) {
 // activityTracker keeps the [Activity] of one load. It is safe for concurrent use.
 type activityTracker struct {
 	mu          sync.Mutex
-	inFlight    map[time.Duration]int // counts by the time at which they began
+	inFlight    map[time.Duration]int // the number of attempts in flight, by the time at which they began
 	lastAttempt time.Duration
 	backoffs    minheap.Heap[struct{}] // by the time at which each ends
 }
@@ -78,8 +78,9 @@ func (t *activityTracker) beginBackoff(until time.Duration) {
 	t.backoffs.Push(until, 0, struct{}{})
 }
 
-// endBackoff removes the earliest backoff, since they end in that order. It counts as an attempt already, so
-// that the client never seems to have been idle throughout its backoff.
+// endBackoff removes the earliest backoff, since they end in that order. It also sets lastAttempt, although the
+// retry has not begun yet. Otherwise a reader in between would see no backoff and no recent attempt, and take the
+// client for stuck.
 func (t *activityTracker) endBackoff(now time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

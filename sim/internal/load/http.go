@@ -66,7 +66,7 @@ type replyBody struct {
 	Responses []replyBody
 }
 
-// replyError is the error in a response. One of the fetch phase has CausedBy instead of root causes.
+// replyError is the error in a response. An error of the fetch phase has CausedBy instead of root causes.
 type replyError struct {
 	Type, Reason string
 	RootCause    []failure `json:"root_cause"`
@@ -76,7 +76,8 @@ type replyError struct {
 // Response reads the reply to a search or a multi-search.
 func (r Reply) Response() Response {
 	var body replyBody
-	_ = json.Unmarshal(r.Body, &body, json.MatchCaseInsensitiveNames(true)) // for any other body the status decides
+	// Ignore the error. If the body is not the expected JSON, the status alone decides the outcome.
+	_ = json.Unmarshal(r.Body, &body, json.MatchCaseInsensitiveNames(true))
 	return body.response(r.Status)
 }
 

@@ -13,13 +13,14 @@ import (
 // nil Log keeps nothing.
 type Log struct {
 	mu     sync.Mutex
-	chunks []chunk // which are never copied as the log grows
+	chunks []chunk // The searches are in chunks, so that growing the log never copies them.
 	length int
 	frozen bool
-	// frozenAt is the time of [Log.Freeze]. A simulation logs a search ahead of sending it.
+	// frozenAt is the time of [Log.Freeze]. A simulation logs a search before it is sent, so the log can have
+	// searches that were due after that time.
 	frozenAt time.Duration
-	// took and tookAll are the buffers of [Log.Metrics]. A simulation collects no garbage while its clock
-	// stands still, as it does between the final expectations.
+	// took and tookAll are buffers that [Log.Metrics] reuses. A simulation collects no garbage while its clock
+	// stands still, as it does during the final expectations, so new buffers for each call would pile up.
 	took, tookAll []time.Duration
 }
 
@@ -34,7 +35,9 @@ type chunk struct {
 type logged struct {
 	sent, took time.Duration
 	retried429 uint32
-	ending     uint32 // 0 while it is in flight; then its attempts, at least 1, above a byte with its outcome
+	// ending is 0 while the search is in flight. Afterwards its low byte is the outcome, and the other bytes are
+	// the number of attempts, which is at least 1.
+	ending uint32
 }
 
 func (l *Log) atLocked(index int) *logged {
@@ -62,7 +65,7 @@ func (l *Log) send(r *Request) {
 	}
 }
 
-// end completes the search with an index.
+// end records how the search at the given index of the log has ended.
 func (l *Log) end(index int, s *Request) {
 	if l == nil {
 		return
@@ -74,7 +77,8 @@ func (l *Log) end(index int, s *Request) {
 	}
 }
 
-// Freeze makes the log ignore all further searches and responses, and those that were to be sent after now.
+// Freeze makes the log ignore all further searches and responses. [Log.Count] then also skips the logged searches
+// that were due to be sent after now.
 func (l *Log) Freeze(now time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -90,8 +94,8 @@ func (s *logged) countIn(t *Tally) {
 	}
 }
 
-// Count counts each search in the tally that place returns for the time at which it was sent,
-// unless that is nil. place must not use the log.
+// Count calls place with the time at which each search was sent, and counts the search in the tally that place
+// returns. If place returns nil, the search is not counted. place must not use the log.
 func (l *Log) Count(place func(sent time.Duration) *Tally) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

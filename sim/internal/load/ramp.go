@@ -7,11 +7,11 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// ramp places the arrivals of a Poisson process whose rate changes. The gaps are those of a
-// process with rate 1, measured in expected arrivals instead of time.
+// ramp places the arrivals of a Poisson process whose rate changes. The caller draws the gaps between arrivals as
+// for a process with rate 1. Each gap is thus a number of expected arrivals, which the ramp converts to a time.
 type ramp struct {
-	slopes   []scenario.Slope // that have not ended
-	expected float64          // arrivals from the start of the first of them to the latest arrival
+	slopes   []scenario.Slope // the stages of the ramp that have not ended
+	expected float64          // the expected arrivals between the start of slopes[0] and the latest arrival
 }
 
 // next returns the time of the arrival after a gap, or the largest duration after the last slope.

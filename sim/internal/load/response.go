@@ -14,15 +14,18 @@ import (
 
 // Response is how an attempt ended on its node.
 type Response struct {
-	Status       int             // 0 if the connection was refused or broke
-	Throttled    bool            // by a concurrency limit; a full pool also has status 429
-	Contended    bool            // rejected by the coordinator for a resource limit
-	Cause        outcome.Outcome // of a 429, as the code that decided it has stated it; 0 if it has not
-	Partial      bool            // some shards failed
-	TimedOut     bool            // the search's timeout cut the work on some shard short
-	Disconnected bool            // the client had left
+	Status    int  // 0 if the connection was refused or broke
+	Throttled bool // by a concurrency limit; a full pool also has status 429
+	Contended bool // rejected by the coordinator for a resource limit
+	// Cause is the exact cause of a 429, if the error states it, and otherwise 0.
+	Cause        outcome.Outcome
+	Partial      bool // some shards failed
+	TimedOut     bool // the search's timeout cut the work on some shard short
+	Disconnected bool // the client had left
 
-	Items *[]Response // of a multi-search with status 200; a pointer, since package world promises a comparable type
+	// Items has the responses to the items of a multi-search with status 200. It is a pointer because package
+	// world exports Response, which must stay comparable.
+	Items *[]Response
 }
 
 // Outcome returns the outcome of a request whose last attempt has this response.
@@ -104,11 +107,13 @@ func (f failure) begins(prefix string) bool {
 	return f.Type == string(cluster.TooMany) && strings.HasPrefix(f.Reason, prefix)
 }
 
-// nodeLevelText begins the message of a throttled search under the pull request's profiles.
+// nodeLevelText begins the message of a throttled search under the profiles that model the pull request which
+// added throttling to OpenSearch.
 const nodeLevelText = "Node-level workload group throttle"
 
-// responseOf classifies a response by its error. If shards failed, root is the error of the first.
-// Every view that counts HTTP responses gets the cause of a 429 from here, whatever the profile.
+// responseOf classifies a response by its error. top is the response's own error. If shards failed, root is the
+// error of the first failed shard. All code that counts HTTP responses gets the cause of a 429 from here, whatever
+// the profile.
 func responseOf(status int, top, root failure) Response {
 	r := Response{Status: status}
 	switch {

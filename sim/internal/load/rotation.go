@@ -14,9 +14,10 @@ import (
 type rotation struct {
 	mu    sync.Mutex
 	turns uint64 // taken so far
-	// byNumber is true as long as only the first attempts of one open load have taken turns. They are
-	// sent in the order of their numbers, so the number is the turn. A search then has the same node in
-	// every engine and at every limit, even if it overtakes another on the network.
+	// byNumber is true while a search's number decides its node, as number % len(nodes). That is right for a
+	// single open load until its first retry or avoided node, because it sends its searches in the order of their
+	// numbers. A search then gets the same node in the simulation and the fast model, and at every limit, even if
+	// it overtakes another search on the network. Afterwards, turns decides the node.
 	byNumber bool
 	// avoided says when each node is avoided. The map is replaced and never modified, so that it
 	// can be read without the lock.
@@ -29,8 +30,8 @@ type avoidance struct{ from, until time.Duration }
 
 func newRotation(spec *scenario.Load) *rotation { return &rotation{byNumber: spec.Clients == 0} }
 
-// takeTurn returns the index of the next node that is usable, of which there must be one. The nodes
-// before it lose their turn.
+// takeTurn returns the index of the next usable node in the round-robin, and skips the unusable nodes before it.
+// At least one node must be usable.
 func (r *rotation) takeTurn(number uint64, isRetry bool, nodes []string, usable nodeSet) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -51,7 +52,8 @@ func (r *rotation) takeTurn(number uint64, isRetry bool, nodes []string, usable 
 	}
 }
 
-// avoid keeps requests away from a node for a time, which extends one that it overlaps.
+// avoid keeps requests away from a node during the period a. If that overlaps the node's previous period, the two
+// are merged.
 func (r *rotation) avoid(node string, a avoidance) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -71,9 +73,9 @@ func (r *rotation) available(now time.Duration) nodeSet {
 	return nodeSet{avoided: r.avoided, now: now}
 }
 
-// nodeSet is a set of nodes that is described by those that it lacks. The zero value has all nodes.
+// nodeSet is a set of nodes, stored as the nodes that are excluded from it. The zero value has all nodes.
 type nodeSet struct {
-	avoided map[string]avoidance // lacking at these times
+	avoided map[string]avoidance // A node is excluded if now is within its period.
 	now     time.Duration
 	except  []string
 }
@@ -86,7 +88,8 @@ func (s nodeSet) has(node string) bool {
 
 func (s nodeSet) hasAny(nodes []string) bool { return slices.ContainsFunc(nodes, s.has) }
 
-// without returns the set that also lacks some nodes, in place of earlier such exceptions.
+// without returns a copy of the set that excludes the given nodes, besides the avoided ones. They replace the
+// nodes of any earlier call.
 func (s nodeSet) without(nodes []string) nodeSet {
 	s.except = nodes
 	return s

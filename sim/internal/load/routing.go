@@ -59,8 +59,8 @@ func (r *Request) routePinned(available nodeSet) string {
 	return nodes[r.moves%len(nodes)]
 }
 
-// avoidNode makes the load avoid the node of the current attempt, from which the client had no response
-// at a time.
+// avoidNode makes the load avoid the node of the current attempt for the duration retry.avoid, if that is set. at
+// is when the client found that the node gave no response.
 func (r *Request) avoidNode(at time.Duration) {
 	p := r.plan
 	if retry := p.spec.Retry; retry != nil && retry.Avoid > 0 {

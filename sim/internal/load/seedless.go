@@ -6,8 +6,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// IgnoresSeed reports whether the fast model has the same result with every seed, for a file with defaults
-// filled in and with the node named down out of service, unless that is "". In doubt, it returns false.
+// IgnoresSeed reports whether the fast model gives the same result for a file with every seed. The file must have
+// its defaults filled in. down names a node that is out of service, or is "". In doubt, it returns false.
 //
 // The seed decides latencies, the choices of each [Plan], and the IDs of groups, which select the owners of a
 // shared limit. Whoever adds a random choice must add it here; a property test in package queue checks that.
@@ -19,8 +19,8 @@ func IgnoresSeed(f *scenario.File, down string) bool {
 	return !slices.ContainsFunc(NewPlans(f, 0, down), (*Plan).usesSeed)
 }
 
-// usesSeed reports whether the seed can change a search's start, service time, node or backoff. Only a trace
-// counts as free of such choices.
+// usesSeed reports whether the seed can change a search's start, service time, node or backoff. It returns true
+// for every load that does not replay a trace.
 func (p *Plan) usesSeed() bool {
 	hasJitter := p.spec.Retry != nil && p.spec.Retry.Jitter != "none"
 	if p.spec.Trace == "" || hasJitter {

@@ -18,8 +18,9 @@ func (p *Plan) replay(s *Planned, row *scenario.Traced) {
 	if row.Duration <= 0 {
 		return
 	}
-	// A logged duration includes the round trips of the query and fetch phases. The search ends
-	// a nanosecond early, before one that starts at its logged end.
+	// A logged duration includes the round trips of the query and fetch phases, so subtract those to get the
+	// slowest shard's time. Subtract another nanosecond, so that the search ends before another one that starts
+	// exactly at its logged end.
 	network := time.Duration(p.latency.Min + p.latency.Max)
 	if *p.spec.Size > 0 {
 		network *= 2
@@ -31,7 +32,7 @@ func (p *Plan) replay(s *Planned, row *scenario.Traced) {
 // searchOverhead is what a search costs the fast model besides its shards, in shard requests.
 const searchOverhead = 4
 
-// Cost estimates the work of simulating arrivals on a filled cluster, in shard requests.
+// Cost estimates the work of simulating a trace's rows, in shard requests. c must have its defaults filled in.
 func Cost(c *scenario.Cluster, rows []scenario.Traced) (cost int) {
 	counts := map[string]int{}
 	for i := range rows {
@@ -43,9 +44,9 @@ func Cost(c *scenario.Cluster, rows []scenario.Traced) (cost int) {
 	return cost
 }
 
-// Busiest returns consecutive arrivals whose [Cost] is about the budget, or all if they fit. Among
-// such periods it takes the earliest with the highest score, which rates the n arrivals that begin
-// at rows[first]. The period's times count from the returned offset.
+// Busiest returns consecutive arrivals whose [Cost] is about the budget, or all if they fit. Among such periods it
+// takes the one with the highest score, or the earliest of several. score rates the period of n arrivals that
+// begins at rows[first]. The period's times count from the returned offset.
 func Busiest(
 	c *scenario.Cluster,
 	rows []scenario.Traced,
