@@ -7,8 +7,8 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// Admission is everything that a coordinator has decided about one search, to its end. A nested search, and each
-// repetition of a step, has its own.
+// Admission has all that a coordinator has decided about one search, from the search's first event to its last. A
+// nested search, and each repetition of a step, has its own Admission.
 type Admission struct {
 	Group   string
 	Limited bool   // The group had a limit in the state that the search has read.
@@ -17,7 +17,7 @@ type Admission struct {
 	LocalBucket, SharedBucket uint64
 	SharedLimit               int
 	OwnerReply                string // such as [wlm.SharedFull]; "" if the history has none
-	OverLimit                 bool   // It got no permit, and its group does not only monitor.
+	OverLimit                 bool   // It got no permit, and its group is not in monitor mode.
 	Admitted                  bool   // It has begun to run.
 }
 

@@ -92,7 +92,8 @@ func (n *Narrator) followLag(i int, process *nodestate.Process, open map[*nodest
 	}
 }
 
-// Posthumous reports whether a node has reached a step after its crash; see [nodestate.Effect]. No view shows such a step.
+// Posthumous reports whether an event comes from a node that had already crashed or stopped; see
+// [nodestate.Effect]. No report shows such an event.
 func (n *Narrator) Posthumous(i int) bool { return n.facts[i].posthumous }
 
 // Admission returns the admission of the event's search, or nil if its coordinator has not begun one.
@@ -110,7 +111,8 @@ func (n *Narrator) LosesThrottling(i int) bool {
 	return a != nil && a.OverLimit && a.Admitted
 }
 
-// Words returns what happened in an event, after the name of who did it. It is "" for a detail that a reader can skip.
+// Words describes an event as a phrase without a subject, such as `creates the counters of group "g"`. The caller
+// puts the name of the search or node before it. It is "" for a detail that a reader can skip.
 func (n *Narrator) Words(i int) string {
 	e, f := &n.events[i], &n.facts[i]
 	switch step := probe.Step(e.Kind); {

@@ -61,7 +61,8 @@ func (l *limits) sawRequest(e *history.Event) {
 	l.lastRead[e.Group] = read
 }
 
-// publishesNoLimit reports whether a publication says that no limit is in force. Those of the first release say nothing.
+// publishesNoLimit reports whether the event of a published cluster state says that no limit is in force. It
+// returns false for the events of wlmsim's first release, which lack that information.
 func publishesNoLimit(e *history.Event) bool {
 	v := e.StepValues()
 	return e.Detail != "" && (!v.Enabled || !v.Limited)

@@ -14,7 +14,8 @@ import (
 type Permit struct {
 	Search, Coordinator string
 	CountedBy           *Process // the coordinator, or the owner that has granted a shared permit
-	// Outlived means that the search has ended, but that the owner has not learned of that.
+	// Outlived means that the search has ended, but that the owner of its shared permit has not learned of that
+	// yet.
 	Outlived bool
 	// Late means that the search had stopped waiting for this shared permit before it learned of the grant.
 	Late  bool
@@ -184,9 +185,10 @@ func (p *permits) released(coordinator *Process, e *history.Event) (released *Pe
 	return released
 }
 
-// returned frees a shared permit on its owner. The repetitions of a step have one name, so an earlier one whose
-// release was lost, or whose grant came too late, can match too. The newest permit that no search uses is then the
-// best candidate.
+// returned frees a shared permit on its owner. The event names only the search, and all repetitions of a step have
+// the same name. So it can also match the permit of an earlier repetition whose release was lost, or whose grant
+// came too late. Of several matches, returned frees the newest permit that no running search uses, or else the
+// newest.
 func (p *permits) returned(owner *Process, e *history.Event) *Permit {
 	b := p.buckets[SharedBucket(e.Bucket)]
 	if b == nil {
@@ -205,7 +207,8 @@ func (p *permits) returned(owner *Process, e *history.Event) *Permit {
 	return p.free(b, best)
 }
 
-// processEnded forgets the permits that a process has counted. Other owners still count those of its searches.
+// processEnded forgets the permits that a process has counted. Other owners still count the shared permits of its
+// searches, which are marked as outlived.
 func (p *permits) processEnded(ended *Process) {
 	maps.DeleteFunc(p.waiting, func(r requester, _ bool) bool { return r.coordinator == ended.Node })
 	for _, b := range p.buckets {

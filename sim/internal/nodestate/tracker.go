@@ -10,8 +10,9 @@ import (
 type Tracker struct {
 	now       Moment
 	processes map[processID]*Process
-	// latest has, for each node, the process of its last event. Two processes can have one name, when a node joins
-	// under a name that is taken. displaced then has the other one, if that has published a state.
+	// latest has, for each node, the process that has reported the node's last event. Two processes can have one
+	// name, if a node joins under a name that is taken. displaced then has the other process, provided that it has
+	// published a state.
 	latest, displaced map[string]*Process
 	limits            limits
 	permits           permits
@@ -72,8 +73,9 @@ func New(recorded RecordedLimits) *Tracker {
 // Now returns the moment of the last event.
 func (t *Tracker) Now() Moment { return t.now }
 
-// Process returns the current process of a node. Of two processes with one name, it prefers the one that has published
-// a state, unless the last event has started or ended the other. A process that withdraws has no event for its end.
+// Process returns the current process of a node. If two running processes have that name, it prefers the one that
+// has published a state, unless the last event has started or ended the other. The reason is that a newcomer whose
+// name is taken can withdraw without any event, and would then seem to be current forever.
 func (t *Tracker) Process(node string) *Process {
 	p := t.latest[node]
 	if p == nil {
@@ -106,7 +108,9 @@ func (t *Tracker) Observe(e *history.Event) Effect {
 		*p = Process{Node: p.Node, Down: true, Changed: t.now}
 		t.permits.processEnded(p)
 	case isNamedStep(e):
-		// The steps of a stored schedule have no incarnation. Their posthumous ones were left out.
+		// Ignore the steps of a process that has ended. The events of a stored schedule have incarnation 0, even
+		// after a restart. They need no such check, because their posthumous steps were left out when the schedule
+		// was stored.
 		if p := t.processes[processID{e.Node, e.Incarnation}]; p != nil && p.Down && e.Incarnation > 0 {
 			return Effect{Posthumous: true}
 		}
@@ -165,7 +169,8 @@ func (t *Tracker) reach(p *Process, e *history.Event) *Permit {
 	return nil
 }
 
-// count adds a throttled search to the counters that its event names. They are nil if it was not counted.
+// count adds a throttled search to c, which are the counters that its event names. c is nil if the node did not
+// count the search.
 func (t *Tracker) count(c *Counters, e *history.Event) {
 	if c == nil || !c.Exist {
 		return

@@ -15,7 +15,8 @@ type SizeColumn struct {
 	Runs [][]result.Searches
 }
 
-// visibleShare is the share of searches above which a loss gets a column even if no goal refers to it.
+// visibleShare is the fraction of searches above which a metric such as "errors" gets a column, even if no goal
+// refers to it.
 const visibleShare = 0.0005
 
 // SizeColumns returns the columns for the named load, group or user. The first is the throttled percentage,
@@ -52,8 +53,9 @@ func SizeColumns(s *result.Sizing, name string) []SizeColumn {
 	return all
 }
 
-// throttledColumns returns the percentage of throttled searches. If that was also counted over a whole trace,
-// with another result, the count comes first.
+// throttledColumns returns the column with the simulated percentage of throttled searches. That percentage may
+// also have been counted over a whole trace; see [result.Line.Counted]. If the two differ, it returns two columns,
+// the counted one first.
 func throttledColumns(s *result.Sizing, name string) []SizeColumn {
 	simulated := throttledColumn(s, func(l *result.Line) []result.Searches { return l.Runs(name) })
 	if _, ok := s.Lines[0].Counted[name]; !ok {

@@ -12,8 +12,9 @@ import (
 // Observe reads the next event of the run, from the nodes' start on. It does not keep the event.
 func (l *Log) Observe(e *history.Event) { l.update(func() { l.observeLocked(e) }) }
 
-// SearchMet records that a node has begun or counted a search, and which state it had published by then.
-// No event names a new group until its counters are created, which a crash can prevent.
+// SearchMet records that a node has begun or counted a search. published is the cluster state that the node had
+// published by then. The log reads from it which groups are new and have no counters yet. The events cannot supply
+// that: none names a new group until its counters are created, which a crash can prevent.
 func (l *Log) SearchMet(node string, published *cluster.State) {
 	l.update(func() { l.lags.sawSearch(l.nodes.Process(node), published) })
 }
@@ -51,9 +52,9 @@ func (l *Log) observeLocked(e *history.Event) {
 	}
 }
 
-// requestOfLocked returns the name of the search that a client has sent, given its own or that of a
-// part: "a/1" is a nested search of a, and "a@eu" runs on a remote cluster. The ID of a Go test's search
-// may itself contain those characters.
+// requestOfLocked returns the name of the search that a client has sent, given that name or the name of a part of
+// the search. For example, "a/1" is a nested search of "a", and "a@eu" is its part on a remote cluster. A step's
+// ID is looked up first, because in a Go test it may itself contain "/" or "@".
 func (l *Log) requestOfLocked(name string) string {
 	if l.bySearch[name] != nil {
 		return name

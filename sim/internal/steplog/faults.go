@@ -97,7 +97,8 @@ func (l *Log) endNodeFaultsLocked(node string) {
 	l.cutShortLocked(node+" went down", func(f history.Fault) bool { return string(f.Nodes) == node })
 }
 
-// cutShortLocked ends the holds and pauses that match. Once the run is over, they have lasted "until the end".
+// cutShortLocked ends the matching holds and pauses early, and records the cause. It does nothing after
+// [Log.Healing], so that their rows say "until the end".
 func (l *Log) cutShortLocked(cause string, matches func(history.Fault) bool) {
 	for _, one := range slices.Clone(l.injections) {
 		if l.healing || !one.inProcess || !matches(one.fault) {

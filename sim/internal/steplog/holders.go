@@ -27,8 +27,8 @@ type sharedRequest struct {
 	hash   uint64
 }
 
-// seenPermit is a permit at the moment when a request met it. A holder is thus not called ended if it only
-// ends while the response travels.
+// seenPermit is a snapshot of a permit at the moment when another search's request met it. Without the snapshot, a
+// row would say "already ended" of a holder that only ended while the owner's response was on its way.
 type seenPermit struct {
 	permit       *nodestate.Permit
 	outlived     bool // The search had ended, but the owner still counted its permit.
@@ -43,7 +43,8 @@ func sightingsOf(permits []*nodestate.Permit) []seenPermit {
 	return all
 }
 
-// observe shows a new shared permit to the requests that wait for its bucket. The tracker must have seen the event.
+// observe adds a newly granted shared permit to the list of each request that is waiting for a permit of the same
+// bucket. The tracker must have seen the event.
 func (h *holders) observe(e *history.Event) {
 	if probe.Step(e.Kind) != probe.SharedGrant {
 		return
@@ -74,8 +75,9 @@ func (h *holders) answered(e *history.Event) []seenPermit {
 	return fullBucket(seen, e.Limit)
 }
 
-// fullBucket returns the permits of an owner that has reached the limit, or nil. A former owner can still
-// count permits, so of several it chooses the one that has granted last.
+// fullBucket returns those of the permits that one owner counts, if there are at least limit of them, or else nil.
+// The permits can be from several owners, because a bucket's former owner may still count some. If several owners
+// have reached the limit, it chooses the one that has granted a permit most recently.
 func fullBucket(all []seenPermit, limit int) []seenPermit {
 	var tried []string
 	for _, last := range slices.Backward(all) {

@@ -23,7 +23,7 @@ type lag struct {
 	newGroups   []string // IDs of the groups that had no counters when the first search met it
 	searched    bool     // The node has admitted or throttled a search in it.
 	stepsBefore int      // steps that had started before it
-	count       int      // lags that share this bracket
+	count       int      // how many lags are shown as this one; see [lags.end]
 
 	created map[string]time.Duration // when each of newGroups got its counters, if it did
 }
@@ -66,8 +66,9 @@ func (l *lags) sawSearch(p *nodestate.Process, published *cluster.State) {
 	}
 }
 
-// end closes a node's lag, if it is in one. Two repeated steps can cause hundreds of lags, so those
-// without a step's row in or between them share one bracket.
+// end closes a node's lag, if it is in one. The table shows a lag as a bracket, with one row for its start and one
+// for its end. Two repeated steps can cause hundreds of lags. So consecutive lags of a node share one bracket, if
+// no step has got a row since the first of them began.
 func (l *lags) end(node, ending string, now moment, steps int) {
 	current := l.open[node]
 	delete(l.open, node)
@@ -130,8 +131,9 @@ func (l *lag) describe() string {
 	return join(clauses...)
 }
 
-// periodWithoutCounters returns "yet" if a group had no counters throughout the lag, and otherwise a text
-// such as "until 3s". The listeners after the throttle's can keep a lag open long after that.
+// periodWithoutCounters returns "yet" if a group had no counters throughout the lag, and otherwise a text such as
+// "until 3s". The throttle's listener creates the counters, and the listeners that run after it can keep the lag
+// open for much longer.
 func (l *lag) periodWithoutCounters(id string) string {
 	at, created := l.created[id]
 	endedThen := l.ending != "" && l.until.at-at < time.Millisecond
