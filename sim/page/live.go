@@ -15,8 +15,8 @@ import (
 
 var liveScripts = []string{"uplot/uPlot.iife.min.js", "elements.js", "metrics.js", "curve.js", "live/api.js", "live/start.js", "live/watch.js", "live/charts.js", "live/controls.js", "live/load.js", "live/tour.js", "live/main.js"}
 
-// Live serves the page of a running cluster, whose control API must have the same origin.
-// curl is how the commands that it shows begin, such as "curl -u admin".
+// Live serves the page of a running cluster, whose control API must have the same origin. curl is the start of the
+// example commands that the page shows, such as "curl -u admin".
 func Live(curl string) http.Handler {
 	var page bytes.Buffer
 	about, _ := json.Marshal(map[string]any{ // strings and integers always encode
@@ -27,7 +27,9 @@ func Live(curl string) http.Handler {
 	fmt.Fprintf(&page, "<script type=\"application/json\" id=\"about\">%s</script>\n<!-- uPlot:\n%s-->\n", about, embedded("uplot/LICENSE"))
 	var hashes []string
 	for _, name := range liveScripts {
-		script := bytes.ReplaceAll(embedded(name), []byte("\r"), nil) // browsers hash it without
+		// Browsers normalize line ends before they hash a script for the Content-Security-Policy, so remove
+		// carriage returns.
+		script := bytes.ReplaceAll(embedded(name), []byte("\r"), nil)
 		fmt.Fprintf(&page, "<script>%s</script>\n", script)
 		hash := sha256.Sum256(script)
 		hashes = append(hashes, "'sha256-"+base64.StdEncoding.EncodeToString(hash[:])+"'")

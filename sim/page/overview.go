@@ -11,7 +11,7 @@ import (
 )
 
 // overview has the sentences and figures that head a page, as page.js, list.js, profiles.js and size.js read them.
-// Whatever it counts, it counts in all results, even if the page has room for only some of them.
+// Its counts cover all results, even if the page has room for only some of them.
 type overview struct {
 	Title     string               `json:"title"` // the headline of the list
 	SeedRows  []seedRow            `json:"seed_rows,omitempty"`
@@ -32,8 +32,8 @@ func newOverview(results, listed []*result.Result, places map[*result.Result]int
 	return overview{listTitle(results), seedRows(results, places), profiles, heads, sizesOf(listed)}, nil
 }
 
-// listTitle counts the verdicts, and then the known bugs. A result that was only stopped is no finding, and is
-// not counted.
+// listTitle counts the verdicts, and then the known bugs. It does not count a result that is inconclusive only
+// because its run was stopped.
 func listTitle(results []*result.Result) string {
 	counted := triage.Counted(results)
 	failed := countOf(results, func(r *result.Result) bool { return r.Verdict == check.Failed })
@@ -65,7 +65,7 @@ func listTitle(results []*result.Result) string {
 
 // seedRow is a row of the list that stands for several seeds of one file, profile and compared value.
 type seedRow struct {
-	Places   []int  `json:"places"` // those of its results that the page has
+	Places   []int  `json:"places"` // positions, from 1, of those of its results that fit into the page
 	Text     string `json:"text"`
 	Warned   int    `json:"warned,omitempty"` // the number of runs with warnings
 	KnownBug bool   `json:"known_bug,omitempty"`
@@ -112,7 +112,7 @@ func newSeedRow(runs []*result.Result, places map[*result.Result]int) seedRow {
 	case runs[0].Verdict != check.Passed:
 		row.Text += ", each in one or more entries above"
 	case withBug+withOther == 0:
-		// One seed does not speak for the others, so the row quotes the worst.
+		// The seeds can differ in how many searches they served, so the row quotes the summary of the worst seed.
 		worst := slices.MaxFunc(runs, func(a, b *result.Result) int { return slices.Compare(losses(a), losses(b)) })
 		row.Text += fmt.Sprintf("; in seed %d, %s", worst.Seed, worst.Summary)
 	default:

@@ -13,7 +13,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// These bounds keep the list of results within reach below the tables that compare profiles.
+// These bounds keep the tables that compare profiles short, so that a reader need not scroll far to the list of
+// results below them.
 const (
 	maxProfileTables = 8
 	maxProfileBytes  = MaxBytes / 50
@@ -96,8 +97,8 @@ const (
 	nothingDiffers
 )
 
-// profileSets returns a set for each file and choice of compared values that ran under several profiles. Of
-// several seeds, it takes the first of the most interesting ones.
+// profileSets returns a set for each file and choice of compared values that ran under several profiles. If a file
+// ran with several seeds, it takes the seed with the most urgent [interest], or the first of several such seeds.
 func profileSets(results []*result.Result) (sets []profileSet) {
 	type key struct {
 		variant string
@@ -157,7 +158,8 @@ func interestIn(runs []*result.Result) interest {
 	return nothingDiffers
 }
 
-// table lays out a set. stated has the bugs of the earlier tables, and gains those of this one.
+// table returns the table for a set. stated has the known bugs that earlier tables have shown, and table adds this
+// set's bugs to it. alone is true if the page has no other set.
 func (s profileSet) table(places map[*result.Result]int, stated map[string]bool, alone bool) profileTable {
 	first := s.runs[0]
 	details := slices.Clone(first.Compared)

@@ -12,8 +12,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// alignedSteps puts the step rows of several runs side by side, in the order of their times. Rows belong together
-// if they have the same action, and as many earlier rows of their runs have that action too.
+// alignedSteps puts the step rows of several runs side by side, in the order of their times. Rows are matched by
+// their action. If a run has several rows with the same action, its nth such row is matched with the nth of each
+// other run.
 func alignedSteps(runs []*result.Result) (rows []profileRow) {
 	type key struct {
 		action string
@@ -83,9 +84,10 @@ func (r profileRow) merged() profileRow {
 	return r
 }
 
-// shownSteps returns all steps of a page's only file, if they are few. Otherwise it returns the first ones that
-// differ. If there is room, it adds the registration lags, and the steps before an early difference. The footer
-// counts the differences that are left out.
+// shownSteps chooses the steps that a table shows. If the page has only this table, and the steps are few, it
+// returns them all. Otherwise it returns the first steps whose results differ between the profiles. If there is
+// room, it adds the registration lags, and up to [maxPrelude] equal steps that are all that precedes the first
+// difference. The footer counts the differing steps that were left out.
 func shownSteps(steps []profileRow, alone bool) (shown []profileRow, footer string) {
 	room := maxStepsAmong
 	if alone {

@@ -10,7 +10,8 @@ import (
 // maxSizeUsers is how many of the most throttled users the page of wlmsim size lists.
 const maxSizeUsers = 12
 
-// sizeFigures has the figures of a result of wlmsim size, as size.js reads them. They are those of the terminal.
+// sizeFigures has the figures of a result of wlmsim size, as size.js reads them. The terminal shows the same
+// figures.
 type sizeFigures struct {
 	// Names has the loads, groups and users in the table. The throttled searches of the first one are drawn.
 	Names   []string   `json:"names"`
@@ -49,7 +50,7 @@ type sizeUser struct {
 	percentage
 }
 
-// sizesOf returns the figures of the listed results of wlmsim size, by their places.
+// sizesOf returns the figures of the listed results of wlmsim size, by their positions in listed, from 1.
 func sizesOf(listed []*result.Result) map[int]*sizeFigures {
 	all := map[int]*sizeFigures{}
 	for i, r := range listed {
@@ -108,7 +109,8 @@ func (f *sizeFigures) addFurther(name string, c outcome.SizeColumn) {
 	}
 }
 
-// drawnName returns the first name with a goal for its throttled searches, or else the one that is throttled most.
+// drawnName chooses the load, group or user whose throttled searches the chart shows. That is the first one with a
+// goal for its throttled searches, or else the one that is throttled most.
 func drawnName(s *result.Sizing) string {
 	drawn, highest := s.Names[0], 0.0
 	for _, name := range s.Names {

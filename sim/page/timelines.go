@@ -27,7 +27,8 @@ func withTimelines(listed, important []*result.Result) (some []*result.Result) {
 	return some
 }
 
-// mostPacked is more than the ratio between the sizes of a history and of its packed timeline.
+// mostPacked is an upper bound on how many times larger a history file is than its packed timeline. With it, a
+// history whose timeline cannot fit is skipped without being read.
 const mostPacked = 30
 
 // runTimeline is the JSON of a run's timeline.

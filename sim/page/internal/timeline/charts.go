@@ -20,12 +20,12 @@ import (
 type Bucket struct {
 	Title  string `json:"title"`
 	Shared bool   `json:"shared,omitempty"`
-	// Throttled counts the attempts for which this was the last bucket that they tried before their 429.
+	// Throttled counts the throttled attempts whose last request for a permit went to this bucket.
 	Throttled int     `json:"throttled"`
 	Held      []Point `json:"held"`  // the permits that a node counts
 	Limit     []Point `json:"limit"` // 0 stands for no limit.
-	// WithUncounted adds to Held the permits of running searches that no owner counts any longer. It is 0 while there
-	// are none of those, and nil if there never are.
+	// WithUncounted adds to Held the permits of running searches that no owner counts any longer. Its value is 0
+	// while there are no such permits, and it is nil if there never are any. See [sharedHold].
 	WithUncounted []Point `json:"with_uncounted,omitempty"`
 
 	place      int
@@ -64,7 +64,7 @@ type bucketKey struct {
 	hash uint64
 }
 
-// groupCharts has buckets whose limits change together.
+// groupCharts has a group's buckets on one node, or the group's shared buckets. Their limits change together.
 type groupCharts struct {
 	buckets []*Bucket
 	version uint64          // They have the limits of this version of the cluster state.
@@ -162,9 +162,9 @@ func (cs *charts) request(e *history.Event, node string, c *Client) {
 	}
 }
 
-// followLimits applies a publication to the buckets of a node, or to the shared ones if node is "". A shared limit
-// changes when the first node that uses it publishes the change. A node that restarts repeats old states, which
-// change nothing.
+// followLimits updates the limits in the charts when a node has published a cluster state. It updates the buckets
+// of the node named node, or the shared buckets if that is "". A shared limit changes when the first node that has
+// requested its permits publishes the change. A node that restarts publishes old states again, which are ignored.
 func (cs *charts) followLimits(published *history.Event, node string) {
 	for name, group := range cs.byNode[node] {
 		if !group.askers[published.Node] || published.Version <= group.version {
@@ -190,8 +190,8 @@ func (cs *charts) followLimits(published *history.Event, node string) {
 
 func (b *Bucket) setLimit(at time.Duration, limit int) { b.Limit = withValue(b.Limit, at, limit) }
 
-// finish gives the buckets their titles, and returns them. A title names the group of a user or role who has
-// buckets in several.
+// finish gives the buckets their titles, and returns them. If a user or role has buckets in several groups, their
+// titles also name the group.
 func (cs *charts) finish() []*Bucket {
 	firstGroups, inSeveral := map[string]string{}, map[string]bool{}
 	for _, b := range cs.all {

@@ -15,7 +15,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// Client is what gets a lane beside a node: one attempt of a search, a nested search, or another request.
+// Client is one attempt of a search, a nested search, or another request. The page draws it in a lane, which is a
+// column beside that of its node.
 type Client struct {
 	Node  string `json:"node"`
 	User  string `json:"user,omitempty"`
@@ -33,7 +34,7 @@ type Client struct {
 	// is 0 if it still holds it when the history ends.
 	Acquired uint64 `json:"acquired,omitempty"`
 	Released uint64 `json:"released,omitempty"`
-	// Buckets has the places in [Run.Buckets], from 0, of those in which the search has requested a permit.
+	// Buckets has the indexes in [Run.Buckets] of the buckets in which the search has requested a permit.
 	Buckets []int `json:"buckets,omitempty"`
 
 	place     int    // in [Run.Clients], from 1
@@ -46,7 +47,7 @@ type Client struct {
 	bucketMate *principalName
 	rejection  int // the index of the event in which it was over its limit
 
-	owner     string   // the other node that it has sent a request for a shared permit
+	owner     string   // the other node to which it has sent a request for a shared permit
 	toldNodes []string // Its shard requests to these nodes have carried its principal.
 	activity  activity // after the last event that has been put into a row
 }
@@ -74,7 +75,7 @@ func (c *Client) observeActivity(e *history.Event) {
 	}
 	held := c.activity.Holds
 	c.activity.observe(e)
-	if c.nested { // It has no events of a client.
+	if c.nested { // No event marks its sending or its response, so infer whether it is busy.
 		c.activity.Busy = e.Kind != string(probe.Released) && e.Kind != string(probe.Counted)
 	}
 	if c.activity.Holds && !held {
@@ -93,8 +94,8 @@ type processID struct {
 	incarnation int
 }
 
-// observe reads an event, whose client may be nil. If a process goes down, it ends the searches in progress
-// there, and returns their places.
+// observe reads an event, whose client may be nil. If the event says that a process has gone down, observe ends
+// the searches in progress there, and returns their positions in [Run.Clients], from 1.
 func (s begunSearches) observe(e *history.Event, c *Client) (killed []int) {
 	id := processID{e.Node, e.Incarnation}
 	switch {
@@ -133,7 +134,8 @@ func principalOf(key string, names map[string]string) principal {
 	return principal{name(cluster.ByUsername, user), name(cluster.ByRole, role)}
 }
 
-// under returns the name that a limit applies to. It is the zero value for a limit of the whole group.
+// under returns the user for a per-user limit, and the role for a per-role limit. It is the zero value for a limit
+// of the whole group.
 func (p *principal) under(by string) principalName {
 	switch cluster.Attribute(by) {
 	case cluster.ByUsername:

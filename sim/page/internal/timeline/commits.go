@@ -13,11 +13,13 @@ import (
 )
 
 // commits knows who has committed each cluster state, and when. A history has no event for a commit. But the
-// leader's applier receives a state at the moment of its commit, unless it is still busy with an earlier one.
+// leader's applier receives a state at the moment of its commit, unless the applier is still busy with an earlier
+// state. So that time stands in for the commit.
 type commits struct {
 	result *result.Result
 	all    map[stateID]commit
-	// deliveries has a message from the leader for the first time that another running node receives each state.
+	// deliveries has the messages that the page draws for cluster states. There is one from the leader to each
+	// other node that was running at the commit, for the first time that this node receives the state.
 	deliveries []*Message
 }
 
@@ -36,9 +38,12 @@ type commit struct {
 // applierLog is what a history has shown so far of one node's cluster states.
 type applierLog struct {
 	proposed, received *history.Event // the latest of each kind, or nil
-	started            time.Duration  // A node that starts after a commit may get the state from a later leader, or from its disk.
-	newest             uint64         // the newest version that it has received, in any of its lives
-	// backlog is the end of the latest state that took its applier some time, or nil. The next one may have waited.
+	// started is when the node last started. No message is drawn for a state that was committed before that, since
+	// the node may have got it from a later leader, or from its disk.
+	started time.Duration
+	newest  uint64 // the newest version that it has received, even before a restart
+	// backlog is the event in which the applier last finished a state that took it a millisecond or more, or nil.
+	// A state that the applier receives right after that event may have had to wait.
 	backlog *history.Event
 }
 

@@ -43,7 +43,8 @@ func (o *outages) observe(e *history.Event) {
 	}
 }
 
-// between reports whether the recipient of a message was down or cut off at any time since it was sent.
+// between reports whether a message's recipient was down, or behind a link that loses packets, at any time since
+// the message was sent.
 func (o *outages) between(m *Message) bool {
 	if until, wasDown := o.down[m.To]; wasDown && until > m.Sent {
 		return true

@@ -55,8 +55,9 @@ func newLanes(steps []result.Step) lanes {
 	return l
 }
 
-// arrange returns the lanes from left to right. On a single node, that is the way of a change: from the clients
-// that write, through the applier, to the searches.
+// arrange returns the lanes from left to right. On a single node, they follow the path of a change: first the
+// clients that write, then the applier, then the searches. homes has the node of each client, and writes is true
+// for the clients that write.
 func (l *lanes) arrange(homes map[string]string, writes map[string]bool) []Lane {
 	all := []Lane{}
 	clients := slices.Sorted(maps.Keys(homes))
@@ -93,7 +94,8 @@ func (l *lanes) of(step *result.Step) string {
 	}
 }
 
-// threadOf returns who acts in a step. A search that the setup has started belongs to no thread of the schedule.
+// threadOf returns who acts in a step. A search that was started before the explored steps has no thread in the
+// schedule, so its own name is used.
 func threadOf(step *result.Step) string {
 	if step.Kind == history.Message {
 		return "messages"

@@ -35,8 +35,8 @@ const (
 	unknown fate = "unknown"
 )
 
-// messages returns the messages of searches, and the way of each cluster state from the leader to the other nodes.
-// It also tells each search where its name has gone.
+// messages returns the messages of searches, and those that carry each cluster state from the leader to the other
+// nodes. It also sets the fields owner and toldNodes of each search's [Client], which the clauses need.
 func (b *runBuilder) messages() []*Message {
 	m := messageMatcher{
 		all: []*Message{}, headerLeaks: leaksHeader(b.result),
@@ -71,8 +71,8 @@ func leaksHeader(r *result.Result) bool {
 // messageMatcher works out what each message of a search was for, and what became of it.
 //
 // The event "message.lost" says only that the sender of a request has stopped waiting, as a cancelled search does
-// at once. The request may still arrive. The history then takes that arrival for the arrival of the search's next
-// message to the same node.
+// at once. The request may still arrive. The history then wrongly records that arrival as the arrival of the
+// search's next message to the same node.
 type messageMatcher struct {
 	all         []*Message
 	headerLeaks bool
@@ -135,8 +135,9 @@ func (m *messageMatcher) decideFate(message *Message, s *searchMessages, abandon
 	}
 }
 
-// classifyRequest tells a request for a shared permit from the first requests to the shards, and notes which of
-// them carry a name. Later messages can be of any kind.
+// classifyRequest decides whether a coordinator's message is its request for a shared permit, or one of its first
+// requests to the shards, and marks it if it carries the name of a user or role. Later messages are not marked,
+// because their kind is unknown.
 func (m *messageMatcher) classifyRequest(request *Message, s *searchMessages, c *Client) {
 	hasPrincipal := c.principal.user.hash != "" || c.principal.role.hash != ""
 	switch {

@@ -56,8 +56,9 @@ func responseOf(e *history.Event) string {
 	return strconv.Itoa(e.Status)
 }
 
-// sentence joins the clauses of a row, which all have the row's name as their subject. After a clause with
-// punctuation of its own, "and" would seem to continue only its last part.
+// sentence joins the clauses of a row, which all have the row's name as their subject. It normally joins them with
+// commas and "and". If a clause before the last has punctuation of its own, it uses "; it " instead, because "and"
+// would seem to continue only the last part of that clause.
 func sentence(clauses []string) string {
 	isPunctuated := func(clause string) bool { return strings.ContainsAny(clause, ":;,") }
 	if len(clauses) > 1 && slices.ContainsFunc(clauses[:len(clauses)-1], isPunctuated) {

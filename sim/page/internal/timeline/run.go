@@ -39,8 +39,8 @@ type RunRow struct {
 	first, last  int // the indexes of its first and last event
 	clauses      []string
 	onlySearches bool     // Its only clause says that a search was sent.
-	node         string   // The panel describes this node,
-	groups       []string // and these of its groups.
+	node         string   // the node that the row's panel describes
+	groups       []string // the groups that the panel shows for that node
 }
 
 // interest ranks the rows at which a page may open. It opens at the first row of the highest rank.
@@ -51,7 +51,7 @@ const (
 	begunSearch
 	begunFault
 	crashed
-	mishandledName // This known bug shows in nearly every search, so a 429 is more telling.
+	mishandledName // A name was leaked or mischarged. That affects nearly every search, so a 429 ranks higher.
 	throttled
 	wrongDecision
 )
@@ -107,7 +107,7 @@ func shiftToFileClock(events []history.Event, r *result.Result) {
 // rows puts the consecutive events that one search, client or node has at one instant into one row.
 func (b *runBuilder) rows() (rows []*RunRow) {
 	var row *RunRow
-	var earlier versionSpan // of the publications that row has left out
+	var earlier versionSpan // the versions that the current row's node has published in that row
 	begun := begunSearches{}
 	for i := range b.events {
 		if b.narrator.Posthumous(i) {
@@ -143,7 +143,9 @@ func (b *runBuilder) rows() (rows []*RunRow) {
 	}
 	for _, row := range rows {
 		row.Text = sentence(row.clauses)
-		if row.Client == 0 { // After "m1 committed it", another "it" would not seem to be the row's node.
+		// In a node's row, do not join clauses with "; it". After "m1 committed it", that "it" would not seem to
+		// mean the row's node.
+		if row.Client == 0 {
 			row.Text = strings.Join(row.clauses, ", and ")
 		}
 	}
@@ -179,7 +181,8 @@ func (b *runBuilder) beginsRow(i int, before *RunRow) bool {
 	case kind == probe.MapWriteBegin:
 		return true // It has words only if the change takes time.
 	case kind == probe.ApplierPublished:
-		// A publication follows only others in its row. It would otherwise hide the one that caused a change of counters.
+		// A publication joins a row only if that row has nothing but publications. A row describes only its newest
+		// publication, so it would otherwise hide the one that has caused a change of counters.
 		return first.Kind != e.Kind || len(before.clauses) > 1
 	}
 	return false
@@ -241,13 +244,13 @@ func (r *RunRow) addGroup(group string) {
 	}
 }
 
-// addPanels gives each row the state of its node. It follows the nodes anyway, so it also returns the charts
-// of the buckets.
+// addPanels gives each row the state of its node. It also returns the charts of the buckets, because they need the
+// same pass through the nodes' states.
 func (b *runBuilder) addPanels(rows []*RunRow) []*Bucket {
 	panels := newPanels(nodestate.LimitsOfRun(b.result), b.uncounted, "an empty state")
 	charts := newCharts(panels.nodes, b.uncounted)
 	limits := newLimitChanges(b.result)
-	lagEnds := map[string]int{} // by node: the event that ends its latest lag, if that is a lasting one
+	lagEnds := map[string]int{} // by node: the event that ends its latest lag, if that lag lasts a millisecond or more
 	for i := range b.events {
 		e := &b.events[i]
 		before := panels.nodes.Process(e.Node).Version

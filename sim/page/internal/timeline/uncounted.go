@@ -16,7 +16,7 @@ import (
 
 // sharedHold is a search's hold on a shared permit, as its coordinator sees it. Package nodestate has only the
 // owner's view. The two differ if the owner goes down or reclaims the permit while the search runs. The permit is
-// then uncounted: the search still has it, but it leaves room in the bucket for another search.
+// then uncounted: the search still runs under it, but the owner can grant its slot to another search.
 type sharedHold struct {
 	search, group string
 	bucket        uint64
@@ -44,11 +44,15 @@ func (h *sharedHold) outlivesGrant(events []history.Event) bool {
 		return false
 	case events[h.dropped].Kind != string(probe.SharedReturn): // The owner has gone down.
 		return true
-	case h.merged > 0: // Once a search has its results, a reclaimed permit looks like its own release.
+	// Count the permit only if it was dropped before the search had its results. After that, an owner that
+	// reclaims the permit cannot be told from one that handles the search's own release.
+	case h.merged > 0:
 		return h.merged > h.dropped
 	}
-	// The search has failed, or was cancelled. It sends its release before it reports that, so this may be an ordinary
-	// release. An owner that is also the coordinator always frees the permit before the report.
+	// The search has no results, so it has failed or was cancelled. Such a search sends its release before it
+	// reports the event Released, so the owner may only have handled an ordinary release. Count the permit only if
+	// the search went on for a millisecond or more. An owner that is also the coordinator always frees the permit
+	// before that event, so it never counts.
 	return h.owner != h.coordinator && lasts(events, h.dropped, cmp.Or(h.ended, len(events)))
 }
 
@@ -104,8 +108,9 @@ func findSharedHolds(events []history.Event, narrator *narration.Narrator) []*sh
 
 // uncountedPermits says which searches run with an uncounted permit; see [sharedHold].
 type uncountedPermits struct {
-	// These have the holds by the index of an event: the one in which the owner stops counting the permit, and
-	// those from which and until which the search has it uncounted.
+	// These maps have the holds by the index of an event. In dropped, it is the event in which the owner stops
+	// counting the permit. In beginning and ending, it is the event from which, or until which, the search runs
+	// with the uncounted permit.
 	dropped, beginning, ending map[int][]*sharedHold
 
 	// These are the values after the last call of advance.
