@@ -58,7 +58,8 @@ func (e *explanation) restsOnUncertainImport() bool {
 
 // pollsCanSize reports whether a limit for the same goals could be found with wlmsim import --poll. Polls show only
 // the indices of the searches, and overstate their durations. So they are of no use for a goal on latency or on
-// certain users, or for a group that gets its searches by user, role or header.
+// certain users, for a group with a per-role limit, or for a group that gets its searches by user, role or header.
+// A goal with a period, such as logs.from(10m), needs the log too.
 func (q *Question) pollsCanSize() bool {
 	needsLog := func(g goal) bool { return !g.boundsThrottling() || g.aboutUsers() || g.period.isSet() }
 	needsMoreThanIndices := func(g scenario.Group) bool {

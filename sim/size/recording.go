@@ -8,10 +8,10 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// sparedLoads applies to a recording, which is a scenario that wlmsim up --record wrote. The recorder moves the
-// users who never got a 429 from a load such as "recorded" into a second load such as "spared". A run can then
-// expect that the second load is never throttled. sparedLoads maps the name of each original load to the name of
-// its spared load.
+// sparedLoads applies to a recording, which is a scenario that wlmsim up --record wrote. If a per-user or per-role
+// limit throttled some users, the recorder moves the searches of the users or roles that never got a 429 from a
+// load such as "recorded" into a second load such as "spared". A run can then expect that the second load is never
+// throttled. sparedLoads maps the name of each original load to the name of its spared load.
 //
 // A goal on the original load must include the spared load, because a lower limit may throttle those users most.
 // The loads are recognized only by their names and by having a trace, since users edit a recording's other keys.
