@@ -6,7 +6,7 @@ import (
 	"github.com/wlmsim/wlmsim/internal/minheap"
 )
 
-// event is something that happens at one instant of simulated time. The timeline calls fire then.
+// event is something that happens at one instant of simulated time. The [eventQueue] calls fire at that instant.
 type event interface{ fire() }
 
 // eventFunc makes a function an [event]. Each use allocates a closure, so the two most frequent types of

@@ -27,7 +27,7 @@ type task struct {
 	rejected   bool          // The target rejected the task because its queue was full.
 
 	sentAt     time.Duration // The coordinator sent the request at this time.
-	startedAt  time.Duration // On a real node, a worker would have begun the task at this time.
+	startedAt  time.Duration // This is when a worker began the task, plus any skippedLatency.
 	responseAt time.Duration // The response reaches the coordinator at this time.
 	// To save an event, a task for a node with many idle workers starts as soon as it is sent.
 	// skippedLatency is then the time that its request should have spent on the network, and the

@@ -86,10 +86,10 @@ func (e *explanation) describeRetries() (all sentences) {
 	return all
 }
 
-// howToCountSearches tells the user how to work out what percentage of a group's searches a limit in monitor
-// mode would throttle. That is OpenSearch's statistic total_would_throttle, divided by the group's
-// number of searches. But OpenSearch counts searches only per node. So the text also says what
-// percentage of all searches the group has, as far as that is known.
+// howToCountSearches tells the user how to work out what percentage of a group's searches a limit in monitor mode
+// would throttle. That is OpenSearch's statistic total_would_throttle, divided by the group's number of searches.
+// But OpenSearch counts the searches of all groups together. So the text also says what percentage of all searches
+// the group has, as far as that is known.
 func (e *explanation) howToCountSearches() string {
 	const read = "To learn what fraction of a group's searches the limit would throttle at their first attempt, " +
 		"read total_would_throttle in _wlm/stats at the start and at the end of a period. " +
@@ -106,7 +106,9 @@ func (e *explanation) howToCountSearches() string {
 	}
 
 	source := "That is its share in the scenario, so use a lower one if your cluster has searches that the scenario lacks. "
-	if e.q.hasDistortion(scenario.LogPolled) { // Polls count all of a cluster's searches.
+	if e.q.hasDistortion(scenario.LogPolled) {
+		// Omit the caveat. With polls, the share is taken from the nodes' counters, which include all of the
+		// cluster's searches.
 		source = ""
 	}
 	return read + "You must estimate that number, because search.request.took.total in _nodes/stats counts the searches of all groups together. " +
@@ -114,7 +116,8 @@ func (e *explanation) howToCountSearches() string {
 		source + notCompletions
 }
 
-// describeShare returns a group's percentage of all searches.
+// describeShare returns a group's searches as a percentage of all searches. known is false if the searches come
+// from polls that do not tell; see [Question.describePolledShare].
 func (e *explanation) describeShare(group string) (text string, known bool) {
 	if e.q.hasDistortion(scenario.LogPolled) {
 		return e.q.describePolledShare(group)

@@ -32,7 +32,8 @@ func (e *explanation) nextStep(hasRequests bool) string {
 	case polled && q.throttlesTooManyForPolls():
 		return "Next, " + monitorMode + ", so that polls can see all searches. Then poll again: " + poll
 	case pollsWouldHelp && q.throttlesTooManyForPolls() && !q.sizedGroupThrottled():
-		// A log does not tell whose limit caused its 429s, and the file's groups may be made up.
+		// Do not tell the user which group to put in monitor mode. A log does not say which group's limit caused
+		// its 429s, and the import may have made up the file's groups.
 		return "Next, get better data. Polls cannot see throttled searches, so if a group's limit caused the 429s, " +
 			"first put that group in monitor mode. Then run: " + poll
 	case pollsWouldHelp && q.throttlesTooManyForPolls():
@@ -65,7 +66,9 @@ func (q *Question) pollsCanSize() bool {
 	needsMoreThanIndices := func(g scenario.Group) bool {
 		rules := slices.DeleteFunc(slices.Clone(q.file.Rules), func(r scenario.Rule) bool { return r.Group != g.Name })
 		byPrincipal := slices.ContainsFunc(rules, func(r scenario.Rule) bool { return len(r.Users)+len(r.Roles) > 0 })
-		// A real group always has resource limits, whereas one that the import made up has none.
+		// A real group without rules can only get searches through the workloadGroupId header. A group that the
+		// import made up may lack rules too, but it stands for certain indices. The resource limits tell the two
+		// apart: a real group always has some, and a made-up group has none.
 		onlyByHeader := len(rules) == 0 && g.ResourceLimits != nil
 		return q.sizesGroup(g.Name) && (g.By == cluster.ByRole || byPrincipal || onlyByHeader)
 	}
@@ -95,8 +98,8 @@ func (q *Question) throttledShare() (share float64) {
 		return share
 	}
 	// The file gives only the total number of 429s, and not their groups. So assume that they all belong to the
-	// groups being sized. A log's trace already includes those searches, but polls cannot see them, so for polls
-	// they are added to the total.
+	// groups being sized. A log's trace already includes those searches, but polls cannot see them. So for polls,
+	// they are added to the groups' number of searches.
 	throttled := q.distortion(scenario.LogRetries).Count
 	if polled {
 		sized += throttled

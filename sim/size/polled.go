@@ -229,8 +229,8 @@ func percentRoundedDown(fraction float64) string {
 }
 
 // describePollDoubt returns the headline's second sentence for a limit from polls that may lack some searches. It
-// says "may be higher" instead of "probably", because polls overstate concurrency, which may well make up
-// for the searches that they lack.
+// says that the needed limit "may be higher", and not that it "is probably higher", because polls overstate
+// concurrency, which may well make up for the searches that they lack.
 func (e *explanation) describePollDoubt() string {
 	var causes []string
 	doubt := "limit that you really need may be higher"
@@ -270,7 +270,10 @@ func (e *explanation) describePollCoverage() (clause string, sawFew bool) {
 	switch {
 	case s.polls.Total == 0 && (s.polls.Count == 0 || e.q.hasDistortion(scenario.LogPollGaps)):
 		return "", false
-	case s.polls.Total == 0: // An older release wrote the file, and guessed the index of every missed search.
+	case s.polls.Total == 0:
+		// The file has missed searches but no total, so an older release wrote it. That release guessed the index
+		// of every search that the polls missed. The counts of single groups are then unreliable, so use the
+		// fraction of all searches that the polls saw.
 		fraction = 1 - float64(s.polls.Count)/float64(max(s.polls.Count, len(e.q.count.searches)))
 		amount = result.Percent(fraction) + " of all searches"
 		doubt = "too low or much too high"

@@ -24,8 +24,8 @@ type logSource struct {
 }
 
 // read parses the log. The caller may change the result. The searches refer to their users, indices and nodes by
-// numbers from the table names. A large pipe is parsed only once, so a later call must get the same table as the
-// first call, or a clone of it.
+// numbers, which the table in the parameter names assigns. A large pipe is parsed only once, so a later call must
+// get the same table as the first call, or a clone of it.
 func (s *logSource) read(o searchlog.Options, names *searchlog.Names, allowed searchlog.Respellings) (*searchlog.Log, error) {
 	switch {
 	case s.short != nil:

@@ -21,7 +21,8 @@ const negligibleShare = 0.01
 func (d *Draft) noteThrottledShares(scale float64) {
 	shares := map[string]float64{}
 	for _, g := range d.cluster.Groups {
-		// If the import cannot tell which searches are the group's, it does not know the share either.
+		// ran is 0 if the import cannot tell which searches belong to the group. The group is then left out,
+		// because its throttled fraction would wrongly come out as 100%.
 		throttled, ran := float64(d.cluster.throttled[g.Name]), scale*d.trafficByGroup[g.Name]
 		if throttled > 0 && ran > 0 {
 			shares[g.Name] = significant(throttled / (throttled + ran))

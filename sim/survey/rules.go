@@ -10,7 +10,8 @@ import (
 const (
 	rulesPath       = "/_rules/workload_group"
 	rulesPermission = "cluster:admin/opensearch/rule/_get"
-	// beforeAllIDs sorts before the ID of every rule. OpenSearch rejects an empty search_after.
+	// beforeAllIDs is the value of search_after that requests the first page of the sorted rules. It sorts before
+	// the ID of every rule. An empty value would be simpler, but OpenSearch rejects it.
 	beforeAllIDs = "-"
 )
 
@@ -23,7 +24,7 @@ type rulesPage struct {
 	After []string `json:"search_after"`
 }
 
-// next returns the search_after of the next page, or "" if there is none.
+// next returns the value of the parameter search_after that requests the next page, or "" if this page is the last.
 func (p *rulesPage) next() string {
 	if len(p.After) == 0 {
 		return ""
