@@ -16,8 +16,8 @@ func (h *Host) Dial(ctx context.Context, address string) (net.Conn, error) {
 }
 
 // DialPooled is like Dial, but simulates a caller with a connection pool: normally it returns at once. It takes a
-// round trip only for the first dial to a port, and for the first dial after a partition between the two hosts or
-// a crash of either.
+// round trip for the first dial to a port, for the first dial after a partition between the two hosts or a crash
+// of either, and for a dial that is refused.
 func (h *Host) DialPooled(ctx context.Context, address string) (net.Conn, error) {
 	return h.dial(ctx, "tcp", address, true)
 }

@@ -26,8 +26,8 @@ func (w *world) ownerOf(b bucketowner.Bucket) ([]*member, error) {
 		by = g.Throttling.Dimension()
 	}
 	_, sharedLimit := g.Throttling.Limits()
-	// The nodes see the names of users and roles with a prefix (see [player.Mark]), and choose the
-	// owner by that name. Other principals have no prefix.
+	// The nodes normally see the names of users and roles with a prefix (see [player.Mark]), and
+	// choose the owner by that name. Other principals have no prefix.
 	if throttleby.NeedsSecurityPlugin(by) {
 		b.Principal = w.player.Principals.Marked(b.Principal)
 	}

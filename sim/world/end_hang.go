@@ -33,7 +33,7 @@ func drainBound(p *player.Player) time.Duration {
 }
 
 // overheadPerShard returns how long the search of one shard can spend on the network and in cluster.delays. A
-// delay that exceeds [SettleBound] by itself is meant to simulate a hang, so it is not counted.
+// single delay that can last for [SettleBound] or longer is meant to simulate a hang, so it is not counted.
 func overheadPerShard(f *scenario.File) time.Duration {
 	const phases = 2 // A query and a fetch each have a request and a response.
 	perPhase := 2 * slowestLatency(f)

@@ -24,9 +24,9 @@ func (d groupDefinition) writesLimits() bool { return len(d.limits) > 0 }
 
 func (d groupDefinition) writesCPUAtStart() bool { return d.at == 0 && d.limits["cpu"] > 0 }
 
-// defaultLimitNotes returns a note for each group that exceeded a resource limit while it had the default
-// limit, which the file does not show. The user would otherwise not know why searches were rejected or
-// cancelled.
+// defaultLimitNotes returns a note for each group that has exceeded a resource limit, and that began with
+// the default limit, which the file does not show. The user would otherwise not know why searches were
+// rejected or cancelled.
 func (w *world) defaultLimitNotes(counters map[string]result.Counters) (notes []result.Warning) {
 	for _, name := range slices.Sorted(maps.Keys(counters)) {
 		if c := counters[name]; c.Rejections+c.Cancellations == 0 {
