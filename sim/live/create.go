@@ -7,7 +7,8 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// createAttempts is how often [Cluster.create] tries one command, if each attempt loses its leader.
+// createAttempts is how many times [Cluster.create] tries one command, if the leader is lost during
+// each attempt.
 const createAttempts = 5
 
 // create proposes a command that creates something, and retries while the outcome is unknown:

@@ -81,7 +81,8 @@ func (l *remoteLinks) resolve(ctx context.Context, address string) ([]netip.Addr
 	return all, nil
 }
 
-// dialAny returns a connection to the first address that accepts one. Each gets an equal part of the time.
+// dialAny returns a connection to the first address that accepts one. If ctx has a deadline, the remaining
+// time is divided equally among the addresses that have not been tried.
 func (l *remoteLinks) dialAny(ctx context.Context, addresses []netip.AddrPort) (net.Conn, error) {
 	var errs []error
 	for i, at := range addresses {

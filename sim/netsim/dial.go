@@ -85,7 +85,7 @@ func (n *Network) newStreamLocked(from, to *Host, port int) *stream {
 	return s
 }
 
-// tap connects the taps to both directions.
+// tap lets each [Tap] of the network see the bytes of both directions of a new connection.
 func (c *conn) tap() {
 	taps := c.host.net.cfg.Taps
 	if len(taps) == 0 {
@@ -103,7 +103,8 @@ func (c *conn) tap() {
 	s.there.sinks, s.back.sinks = sinks(taps, there), sinks(taps, back)
 }
 
-// connect sends the dial and waits for the answer. A pooled dial may need neither.
+// connect sends the dial and waits for the response. A pooled dial skips that round trip if the link already has
+// a pooled connection to the port.
 func (c *conn) connect(ctx context.Context, pooled bool) error {
 	n := c.host.net
 	deadline := time.Now().Add(n.cfg.DialTimeout)

@@ -142,7 +142,8 @@ func (h *half) forgetLocked() {
 	h.net.unholdLocked(h)
 }
 
-// endLocked ends a direction whose reader is gone.
+// endLocked is called when a reset shows that this direction's reader is gone. It drops the
+// messages in flight, and wakes the writers so that they fail.
 func (h *half) endLocked() {
 	h.forgetLocked()
 	h.ended, h.reset = true, true

@@ -9,11 +9,12 @@ import (
 	"time"
 )
 
-// Bounds of datagrams.
+// These constants bound the size of a datagram, and the free list through which datagrams are
+// reused.
 const (
 	maxDatagram  = 65507 // maximum payload with IPv4
 	maxSpare     = 4096  // number of datagrams that are kept for reuse
-	maxSpareSize = 4096  // larger ones are not kept
+	maxSpareSize = 4096  // largest buffer that is kept for reuse, in bytes
 )
 
 // datagram is a datagram in flight or in a socket's queue.

@@ -26,7 +26,7 @@ func drainBound(p *player.Player) time.Duration {
 	for _, r := range f.Remotes {
 		queueRounds = max(queueRounds, 2+(r.Cluster.Queue+shardSearches)/r.Cluster.Workers)
 	}
-	// These products can overflow a Duration.
+	// Use floats, because these products can overflow a Duration.
 	searching := float64(queueRounds) * float64(p.LongestSearch())
 	overhead := float64(shardSearches) * float64(overheadPerShard(f))
 	return SettleBound(f) + time.Duration(min(searching+overhead, float64(runlimit.Length)))

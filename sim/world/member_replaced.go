@@ -16,7 +16,8 @@ import (
 // leader. It runs on outside the cluster until an operator stops it. The end of a run does what that operator
 // would do.
 
-// hasWithdrawn reports whether the node has left the cluster because it found its name taken. It may run on.
+// hasWithdrawn reports whether the node has left the cluster because it found its name taken. Its process may
+// still be running.
 func (inc *incarnation) hasWithdrawn() bool {
 	return errors.Is(context.Cause(inc.stalled), gossip.ErrNameTaken)
 }

@@ -30,7 +30,8 @@ type commit struct {
 	membersVersion uint64
 }
 
-// sawCommit is the node's [node.Config.OnCommit].
+// sawCommit adds a state that this node has seen committed to the cluster's [commitLog], unless the log
+// already has that version or a later one. It is the node's [node.Config.OnCommit].
 func (inc *incarnation) sawCommit(state *cluster.State) {
 	l := &inc.m.cluster.commits
 	l.mu.Lock()

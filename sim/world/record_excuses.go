@@ -33,7 +33,8 @@ func (sc *scenarioCluster) tellIfJoined(name string) {
 	}
 }
 
-// hasActiveNamesake reports whether another node with this name is running, and has not withdrawn.
+// hasActiveNamesake reports whether another node with this name is running, and has not given up the name; see
+// [incarnation.hasWithdrawn].
 func (m *member) hasActiveNamesake() bool {
 	return slices.ContainsFunc(m.cluster.members.List(), func(other *member) bool {
 		inc := other.current.Load()

@@ -33,7 +33,8 @@ func (inc *incarnation) newWitness() *nodeWitness {
 	}
 }
 
-// uniqueName is [searchNames.uniqueName], also for a cluster whose searches share no name.
+// uniqueName calls [searchNames.uniqueName]. In a cluster whose searches never share a name, it returns the given
+// name and false.
 func (w *nodeWitness) uniqueName(search string) (string, bool) {
 	if w.searchNames == nil {
 		return search, false
@@ -68,8 +69,8 @@ func (w *nodeWitness) Sending(search, to string, message any) {
 	}
 }
 
-// SendingPermitMessage is [check.Witness.SendingPermitMessage] with the search's unique name. It also shows
-// the tracker to which owner a search sends its request for a shared permit.
+// SendingPermitMessage is [check.Witness.SendingPermitMessage] with the search's unique name. It also tells the
+// [holders.Tracker] to which owner a search sends its request for a shared permit.
 func (w *nodeWitness) SendingPermitMessage(owner string, r wlm.SharedRequest, release bool) (responded func()) {
 	if !release {
 		w.holders.SawOwner(r.Node, r.Search, owner)

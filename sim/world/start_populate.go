@@ -8,7 +8,8 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// createAttempts is how often the creation of one index, group or rule is tried, if each attempt loses its leader.
+// createAttempts is how many times the creation of one index, group or rule is tried, if the leader is lost during
+// each attempt.
 const createAttempts = 5
 
 func (sc *scenarioCluster) populateWhenReady() error {

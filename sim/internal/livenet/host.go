@@ -111,7 +111,7 @@ func (h *Host) tap(peer string, d direction, datagram bool) func([]byte) {
 	return h.Tap(peer, d == inbound, datagram)
 }
 
-// ownedConn is a connection that ends with its host.
+// ownedConn is a connection that [Host.Close] closes, and that blocks while its host is paused.
 type ownedConn struct {
 	net.Conn
 	host *Host
@@ -141,7 +141,7 @@ func (c *ownedConn) Close() error {
 	return c.Conn.Close()
 }
 
-// Listener returns a listener whose connections end with the host.
+// Listener wraps l, so that [Host.Close] closes its connections and [Host.Pause] blocks them.
 func (h *Host) Listener(l net.Listener) net.Listener { return ownedListener{l, h} }
 
 type ownedListener struct {

@@ -22,7 +22,7 @@ func (p Path) latency() time.Duration {
 // Link has the paths to a peer and back.
 type Link [2]Path
 
-// direction is an index of a [Link].
+// direction selects one of the two paths of a [Link].
 type direction int
 
 const (
@@ -33,10 +33,11 @@ const (
 // Links are the links of one node, by the addresses of its peers.
 type Links map[string]Link
 
-// Fault changes the paths between nodes on different sides.
+// Fault is a partition or a latency between sets of nodes. Each of its Sides lists node names, and
+// Path applies to the messages between nodes on different sides.
 type Fault struct {
 	Sides  [][]string
-	OneWay bool // only from an earlier side to a later one
+	OneWay bool // affects only the messages from an earlier side to a later one
 	Path
 }
 

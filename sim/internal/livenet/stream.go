@@ -48,8 +48,8 @@ type writeCloser struct {
 	io.Closer
 }
 
-// relay copies one direction of a connection until its source ends, and then closes the
-// destination, which ends the other direction.
+// relay copies one direction of a connection until its source ends, with the link's latency and partitions.
+// It then closes the destination, which also ends the relay of the other direction.
 func (h *Host) relay(from net.Conn, to io.WriteCloser, peer string, d direction) {
 	inFlight := make(chan segment, maxSegments)
 	go h.readSegments(from, peer, d, inFlight)

@@ -62,7 +62,8 @@ func (t *Tracker) changedLimits(prev, next *cluster.State) (groups []string) {
 	return groups
 }
 
-// outdatedLimit is a span in which a node kept one limit of a group, although the cluster had another.
+// outdatedLimit is a period in which a node kept applying an old limit of a group, although another limit had
+// been published.
 type outdatedLimit struct {
 	span
 	node, group string

@@ -15,7 +15,8 @@ type Node interface {
 	State() *cluster.State
 }
 
-// Tracker follows the appliers of one cluster. It is safe for concurrent use.
+// Tracker follows which cluster state each node of one cluster has applied, and records how a node's lag
+// affects its searches. It is safe for concurrent use.
 type Tracker struct {
 	switches wlm.Switches
 
@@ -138,7 +139,9 @@ func (t *Tracker) advanceLocked(n *progress, step probe.Step, published *cluster
 		if t.switches.Gate != wlm.GateListener || n.notified.Limited() {
 			t.enforceLocked(n, published)
 		}
-	case n.step != probe.ApplierPublished: // The throttle's listener is the first, so it has run by now.
+	// The applier reports one step between the publication and the first listener, which is the
+	// throttle's. This case skips that step. At any later step, the throttle's listener has started.
+	case n.step != probe.ApplierPublished:
 		t.enforceLocked(n, published)
 	}
 	if step == probe.ApplierNotified {

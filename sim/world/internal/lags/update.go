@@ -13,8 +13,9 @@ type update struct {
 	limit limit
 }
 
-// SawCommand must be called when a client's command arrives, and done when it has its outcome. An update
-// can wait in the leader's queue for minutes, and meanwhile all nodes agree on the old limit.
+// SawCommand must be called when a client's command arrives. The caller must call done when the command
+// has its outcome. The nodes' states alone would not reveal a pending update: it can wait in the
+// leader's queue for minutes, and meanwhile all nodes agree on the old limit.
 func (t *Tracker) SawCommand(c cluster.Command) (done func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
