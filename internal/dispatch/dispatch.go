@@ -5,9 +5,9 @@ import "time"
 // OwnerTimeout is how long a search waits for the owner of its shared bucket, as in OpenSearch.
 const OwnerTimeout = 200 * time.Millisecond
 
-// Limit returns how many of a search's shard requests may be in flight to one node. requests is their total
-// number, and maxConcurrent is the search's max_concurrent_shard_requests. The result is 0, which means no limit,
-// if the search has too few requests to exceed maxConcurrent.
+// Limit returns how many of a search's shard requests may be in flight to one node. requests is the number of the
+// search's shard requests to all nodes, and maxConcurrent is the search's max_concurrent_shard_requests. The
+// result is 0, which means no limit, if the search has too few requests to exceed maxConcurrent.
 func Limit(requests, maxConcurrent int) int {
 	if requests > maxConcurrent {
 		return maxConcurrent

@@ -6,7 +6,7 @@ import "math/rand"
 type Options struct {
 	// Shuffle makes a seeded random choice whenever a goroutine becomes ready and would run next: it either does,
 	// or goes to the back of the run queue. That gives more varied schedules, which helps to find races. Shuffle
-	// has no effect unless [Enabled] is true.
+	// has no effect unless [Enabled] is true. Under the race detector, the choice is made even without Shuffle.
 	Shuffle bool
 }
 

@@ -18,9 +18,9 @@ func drawnLine(f *scenario.File, seed uint64) string {
 	return "\trandom values that this seed chose: " + strings.Join(drawn, ", ") + "\n"
 }
 
-// logIneffectiveFaults logs each fault that had no effect, or could not start, with the random values that the
-// seed chose. The result has only a note for such a fault, and no warning, so the test would otherwise not mention
-// it.
+// logIneffectiveFaults logs each fault that had no effect, or could not start, if the file leaves some values of
+// its steps to the seed, as in "at: 1s..5s". The result of such a file has only a note for the fault, and no
+// warning, so the test would otherwise not mention it.
 func logIneffectiveFaults(t TB, r *result.Result) {
 	t.Helper()
 	for _, note := range r.Notes {

@@ -41,7 +41,8 @@ func (o *Exploration) failFile(test string, f *scenario.File) failFile {
 
 // again explores the fail file, unless it is missing or belongs to another scenario. own is the test's current
 // scenario. again returns a message if the saved failure recurs, or if go test is about to time out. It deletes
-// the file if the failure no longer occurs.
+// the file if the failure no longer occurs, unless the exploration was inconclusive or was stopped after another
+// failure.
 func (x failFile) again(t TB, own *scenario.File, o explore.Options, failOnExpected bool) (*result.Result, string, error) {
 	text, err := os.ReadFile(x.path)
 	if errors.Is(err, os.ErrNotExist) || err == nil && !strings.HasPrefix(string(text), x.heading) {

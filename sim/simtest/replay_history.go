@@ -14,7 +14,7 @@ type runHistory struct {
 	// pending has the replay commands of the runs that have passed since the last one began.
 	pending []string
 	passed  int  // the number of runs that have passed so far
-	blamed  bool // A replay command has been printed for a failure.
+	blamed  bool // A failure has been attributed to a run, and that run's replay command printed.
 	advised bool // The test's log has said why later failures get no replay command.
 }
 
@@ -78,9 +78,9 @@ func (h *runHistory) blame() {
 }
 
 // explainUnknown is called after a run that began when the test had already failed. There is then no way to tell
-// whether an assertion has failed during this run too. If no replay command has been printed yet, explainUnknown
-// prints the command for this run. Otherwise it only logs that the run has ended, so that a reader can see which
-// of the test's errors belong to which run.
+// whether an assertion has failed during this run too. So explainUnknown prints this run's replay command. But if
+// the test's failure has already been attributed to an earlier run (see [runHistory.blame]), it only logs that
+// this run has ended, so that a reader can see which of the test's errors belong to which run.
 func (h *runHistory) explainUnknown(t TB, run, replay string) {
 	t.Helper()
 	h.mu.Lock()
