@@ -52,7 +52,7 @@ func (b *Breaker) Compute(ctx context.Context, work func() error) error {
 	return work()
 }
 
-// Error is a reservation that does not fit.
+// Error reports that a reservation would exceed the breaker's limit.
 type Error struct {
 	Label         string // Label says what the memory was for.
 	Wanted, Limit int64

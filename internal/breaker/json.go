@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// JSONSize estimates the bytes that a JSON text needs in other forms.
+// JSONSize estimates how many bytes a JSON text needs once it is decoded, and once it is indented.
 type JSONSize struct {
 	Decoded  int // Decoded is the size as maps and slices, with the full dotted path of each member.
 	Indented int // Indented is the size as text with a line for each value.
@@ -13,7 +13,8 @@ type JSONSize struct {
 	depth int
 }
 
-// Decoding allocates about this many bytes besides the text.
+// These constants estimate the bytes that decoding allocates for each object, each value and each level of
+// nesting, in addition to the text itself.
 const (
 	objectBytes = 352
 	valueBytes  = 80
@@ -30,8 +31,8 @@ const maxDepth = 10000
 // or have several values.
 func MeasureJSON(text []byte) JSONSize {
 	size := JSONSize{Decoded: 3 * len(text), Indented: len(text)}
-	var name []byte               // This is the latest string, which a colon makes a member's name.
-	parents := make([]int, 1, 16) // These are the path lengths of the open objects and arrays.
+	var name []byte               // This is the latest string. If a colon follows, it is a member's name.
+	parents := make([]int, 1, 16) // This has the length of the dotted path of each open object and array.
 	path, deepest := 0, 0
 
 	for i := 0; i < len(text); i++ {

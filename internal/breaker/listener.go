@@ -98,7 +98,9 @@ func (c *conn) Read(p []byte) (int, error) {
 	}
 	if counted := min(n, int(c.headerBytes.Add(int64(n)))-freeHeaderBytes); counted > 0 {
 		if full := c.headers.Reserve("<http_headers>", headerFactor*counted); full != nil {
-			_ = c.Close() // Otherwise the server might read on, without these bytes.
+			// Close the connection. The bytes just read are dropped, and the server must not continue after that
+			// gap.
+			_ = c.Close()
 			return 0, full
 		}
 	}

@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// List joins names with commas. It writes no more than most names, and then says how many it left out.
+// List joins names with commas. The argument most limits how many names it writes. It counts the others, as in
+// "m1, m2 and 3 more".
 func List(names []string, most int) string {
 	if more := len(names) - most; more > 0 {
 		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), more)

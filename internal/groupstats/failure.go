@@ -1,8 +1,9 @@
 package groupstats
 
-// Unreadable reports whether the node failure in a stats response, given by its type and reason, leaves
-// the counters unknown. Both are "" without a failure. A node that has no counters for the group also
-// responds with a failure, but it has counted nothing, so they are 0.
+// Unreadable reports whether a node's counters are unknown because the stats response has a failure for that node.
+// errorType and reason describe the failure, and are both "" if there is none. A node that has no counters for the
+// group responds with a resource_not_found_exception. That node has counted nothing, so its counters are known to
+// be 0, and the result is false.
 func Unreadable(errorType, reason string) bool {
 	return (errorType != "" || reason != "") && errorType != "resource_not_found_exception"
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// value is one user, role or index pattern of a rule. If prefix is true, it matches every text that begins with
-// it. Users and roles are written "username|NAME" and "role|NAME".
+// value is one user, role or index pattern of a rule. If prefix is true, the value matches every string that
+// begins with text. Users and roles are written "username|NAME" and "role|NAME".
 type value struct {
 	text   string
 	prefix bool
@@ -18,9 +18,9 @@ type value struct {
 
 type valueSet map[value]bool
 
-// Tag returns the ID of the group that rules assign to a search, or "". index is the
-// comma-separated index expression as the client sent it. The caller accounts for the cluster's
-// mode and the group header.
+// Tag returns the ID of the group that rules assign to a search, or "". index is the comma-separated index
+// expression as the client sent it. Tag looks only at the rules. The caller must handle the cluster's WLM mode and
+// the search's group header.
 func Tag(rules []*cluster.Rule, switches wlm.Switches, p wlm.Principal, index string) string {
 	if index == "" {
 		return ""

@@ -15,7 +15,7 @@ const (
 	maxLine = 1000
 )
 
-// Line replaces line breaks and all other control characters except the tab.
+// Line replaces line breaks and all other control characters, except the tab, with U+FFFD.
 func Line(text string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) && r != '\t' {

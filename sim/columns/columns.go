@@ -50,8 +50,8 @@ func Widths(rows [][]string) []int {
 }
 
 // Lines formats rows as lines with aligned columns. Each column, including the first, is preceded by [Gap] spaces.
-// If the lines would be wider than most, the cells of the widest column are wrapped. If most is 0, nothing is
-// wrapped.
+// The argument most is the width to aim for. If the lines would be wider, the cells of the widest column are
+// wrapped. If most is 0, nothing is wrapped.
 func Lines(rows [][]string, most int) []string {
 	widths := Widths(rows)
 	widest, total := 0, 0
@@ -114,8 +114,8 @@ func Wrap(text string, most int) []string {
 	return lines
 }
 
-// Indent wraps each line of a text, and puts the prefix by before every line but the first. It wraps so that the
-// prefix and a line together are no wider than most.
+// Indent wraps each line of a text, and puts the prefix by before every line but the first. The argument most is
+// the width at which to wrap, including that prefix.
 func Indent(text, by string, most int) string {
 	var lines []string
 	for line := range strings.SplitSeq(strings.TrimRight(text, "\n"), "\n") {

@@ -10,7 +10,7 @@ import (
 // when the mutex that it wants is free, so the real mutex is never contended.
 type locks map[unsafe.Pointer][]hold
 
-// hold is one acquisition of a lock that has not been released. An RWMutex with three readers has three.
+// hold is one acquisition of a lock that has not been released. An RWMutex with three readers has three holds.
 type hold struct {
 	by         *thread
 	at         *site

@@ -61,7 +61,8 @@ func mergeLeading(s schedule) deviation {
 	return merged
 }
 
-// cost measures how hard a schedule is to follow. A long pause counts as two deviations.
+// cost measures how hard a schedule is to follow. It is the number of deviations, but a deviation with a count,
+// such as "g1#3:g2*4", counts as two.
 func (s schedule) cost() int {
 	cost := len(s)
 	for _, d := range s {
@@ -70,7 +71,8 @@ func (s schedule) cost() int {
 	return cost
 }
 
-// isLongPause reports whether the deviations at one position add up to a long pause.
+// isLongPause reports whether the deviations in s, which must all have the same position, add up to a long pause
+// (see [longPause]).
 func (s schedule) isLongPause() bool {
 	return len(s) >= longPause || slices.ContainsFunc(s, func(d deviation) bool { return d.repeats > 0 })
 }

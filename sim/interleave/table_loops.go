@@ -42,8 +42,8 @@ type loopStep struct {
 	spawnedAt *site
 }
 
-// collapseLoops replaces the middle iterations of long loops with "…" rows, and marks the remaining rows as
-// essential. The rows show some of the given steps.
+// collapseLoops replaces the middle iterations of long loops with "…" rows, and then calls [markEssential] on the
+// remaining rows. steps has all steps of the schedule, including those that rows leaves out.
 //
 // A stretch is a series of rows in which nothing new happens: no row is pinned, and each shows an action that
 // its goroutine has taken before. Of an action that repeats loopThreshold times within one stretch, only the

@@ -99,9 +99,10 @@ func (x *execution) ticks() []bool {
 	return isTick
 }
 
-// withoutTicks returns the steps for the table. It cuts off the final ticks, and labels each earlier series of
-// them so that it becomes one row. Consecutive steps of one goroutine are never divided: if one of them is not
-// a tick, the ticks before and after it stay visible too.
+// withoutTicks returns the steps for the table. isTick is the result of [execution.ticks], which marks the steps
+// that repeat forever. withoutTicks cuts off the final ticks, and labels each earlier series of ticks so that it
+// becomes one row. Consecutive steps of one goroutine are never divided: if one of them is not a tick, the ticks
+// before and after it stay visible too.
 func withoutTicks(steps []step, isTick []bool) []step {
 	steps = slices.Clone(steps)
 	shown := 0 // shown is the index after the last step that must stay visible.

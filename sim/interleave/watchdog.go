@@ -74,9 +74,9 @@ func (w *watchdog) log(line string) {
 	<-w.logged
 }
 
-// watch calls explore in another goroutine and returns its result. If no new step begins for
-// hangSeconds, watch abandons that goroutine and returns a failure. It never does under a debugger,
-// where a step takes as long as its user likes.
+// watch calls explore in another goroutine and returns its result. If no new step begins for hangSeconds, watch
+// abandons that goroutine and returns a failure. Under a debugger, watch never reports a hang, because the user
+// may pause at a breakpoint for any length of time.
 func (w *watchdog) watch(t testing.TB, explore func() result) result {
 	t.Helper()
 	w.lines, w.logged = make(chan string), make(chan struct{})

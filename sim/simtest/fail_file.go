@@ -58,9 +58,10 @@ func (x failFile) again(t TB, own *scenario.File, o explore.Options, failOnExpec
 		f = own
 	}
 
+	// These options describe how the test's scenario was read. f already has the profile and the changes of Set.
+	o.Profile, o.Path, o.Set = "", "", nil
 	// Use stopAfterFailure too, because shrink.Again stops only at the saved failure, and f may now fail in
 	// another way.
-	o.Profile, o.Path, o.Set = "", "", nil // These describe the test's scenario, and not f.
 	o, end := stopAfterFailure(f, o, failOnExpected)
 	r, found, err := shrink.Again(f, failure, o)
 	switch {
@@ -77,7 +78,7 @@ func (x failFile) again(t TB, own *scenario.File, o explore.Options, failOnExpec
 		logf(t, "the failure that an earlier run saved in %s no longer occurs, so that file was deleted", x.path)
 		return nil, "", os.Remove(x.path)
 	}
-	return nil, "", nil // The saved failure may be in a schedule that was not executed.
+	return nil, "", nil // Keep the file. Its failure may be in a schedule that was not executed.
 }
 
 // write saves the text of a scenario in the fail file, below its heading.
@@ -130,7 +131,8 @@ func (x failFile) advice(saved *shrink.Shrunk) string {
 		"\n\treplay that file without go test: " + saved.Repeat(x.path)
 }
 
-// unshrunk returns the scenario with the first failure of its exploration that a single schedule shows.
+// unshrunk returns what to save if there is no time to shrink: the whole scenario f, and the first failed check in
+// r that has a schedule. If no failed check has a schedule, it returns [shrink.ErrNothing].
 func unshrunk(f *scenario.File, r *result.Result) (*shrink.Shrunk, error) {
 	for _, c := range r.Checks {
 		if c.Verdict != check.Failed || c.Schedule == "" {

@@ -13,9 +13,9 @@ import (
 type (
 	// LiveStatus is what wlmsim ctl status shows: the Leader, the Nodes and the Faults in force.
 	LiveStatus = control.Status
-	// LiveNode is the status of one node: its Name, URL and State. For a running node, it also has the versions of
-	// the cluster state that the node has Published and of which it has Notified its listeners, the node's Groups,
-	// and the Buckets in use.
+	// LiveNode is the status of one node: its Name, URL and State. For a running node, it also has the node's
+	// Groups, the Buckets in use, and two versions of the cluster state. Published is the latest version that the
+	// node has published. Notified is the latest that its listeners have been told of.
 	LiveNode = control.NodeStatus
 )
 
@@ -49,8 +49,9 @@ func (c *LiveCluster) Pause(node string) string {
 	return c.command("pause", control.Request{Node: node})
 }
 
-// Partition blocks all traffic between the sides; a single side is separated from the rest.
-// Clients still reach every node. It returns an ID for [LiveCluster.Heal].
+// Partition blocks all traffic between the sides, each of which is a list of nodes. If only one side is given, it
+// is separated from the rest of the cluster. Clients still reach every node. It returns an ID for
+// [LiveCluster.Heal].
 func (c *LiveCluster) Partition(sides ...[]string) string {
 	c.t.Helper()
 	return c.command("partition", control.Request{Sides: sides})
@@ -63,7 +64,8 @@ func (c *LiveCluster) Slow(latency time.Duration, sides ...[]string) string {
 	return c.command("slow", control.Request{Sides: sides, Latency: scenario.Range{Min: d, Max: d}})
 }
 
-// Hold makes a node's goroutines wait at a step. It returns an ID for [LiveCluster.Heal].
+// Hold makes a node's goroutines wait at a step, which is a named point in the node's code. It returns an ID for
+// [LiveCluster.Heal].
 func (c *LiveCluster) Hold(node string, step probe.Step) string {
 	c.t.Helper()
 	return c.command("hold", control.Request{Node: node, Step: step})

@@ -11,14 +11,16 @@ import (
 // that began before the failure was noticed.
 type runHistory struct {
 	mu sync.Mutex
-	// pending has the replay commands of the runs that have passed since the last one began.
+	// pending has the replay commands of runs that have passed, but whose results the test may still reject. The
+	// list is emptied when the next run begins; see [runHistory.resolvePending].
 	pending []string
 	passed  int  // the number of runs that have passed so far
 	blamed  bool // A failure has been attributed to a run, and that run's replay command printed.
 	advised bool // The test's log has said why later failures get no replay command.
 }
 
-// histories maps a test to its *runHistory until the test ends. A TB has no place for such a value.
+// histories maps a test to its *runHistory until the test ends. The map is global, because a value cannot be
+// attached to a TB.
 var histories sync.Map
 
 // historyOf returns the history of a test, and arranges that a failure after its last run gets a replay command.

@@ -12,9 +12,9 @@ var (
 	holder  atomic.Pointer[string] // ID of the goroutine that has called Take, or nil
 )
 
-// Take waits until no other goroutine has the turn or shares it, and then takes it until [End] is called. In a
-// bubble it does nothing, and returns false. It panics if the calling goroutine already has the turn, since it
-// would wait for itself.
+// Take acquires the turn, the process-wide lock on simulations, until [End] is called. It first waits until no
+// other goroutine has the turn or shares it. In a bubble it does nothing, and returns false. It panics if the
+// calling goroutine already has the turn, since it would wait for itself.
 func Take() bool {
 	id, inBubble := caller()
 	if inBubble {
@@ -38,9 +38,10 @@ func End(cleanUp func()) {
 	process.Unlock()
 }
 
-// Share waits until nobody has the turn, and keeps [Take] waiting until release is called. The caller must not
-// call Share or Take again before that. In a bubble it does nothing. Like Take, it panics if the calling goroutine
-// has the turn.
+// Share is for a simulation that may run beside others, but not beside a deterministic run. It waits until no
+// goroutine has the turn (see [Take]), and keeps Take waiting until release is called. The caller must not call
+// Share or Take again before that. In a bubble it does nothing. Like Take, it panics if the calling goroutine has
+// the turn.
 func Share() (release func()) {
 	id, inBubble := caller()
 	if inBubble {

@@ -7,10 +7,10 @@ import (
 	"github.com/wlmsim/wlmsim/internal/english"
 )
 
-// ProgressInterval is the real time between two progress lines of a search.
+// ProgressInterval is the real time between two progress lines of a search through schedules.
 const ProgressInterval = 15 * time.Second
 
-// Progress decides when a long search logs that it is still running. The zero value never does.
+// Progress decides when a long search through schedules logs that it is still running. The zero value never does.
 type Progress struct{ next time.Time }
 
 // NewProgress returns the Progress of a search that began at the given time. Without -v, it is the zero value:
@@ -32,7 +32,8 @@ func (p *Progress) Due(now time.Time) bool {
 	return true
 }
 
-// ProgressLine describes a search that has run some schedules. It leaves out a budget that is 0 or exceeded.
+// ProgressLine returns a line that says how many schedules have run so far, and the budget: the most that will
+// run. It leaves out the budget if that is 0 or has been exceeded.
 func ProgressLine(schedules, budget int) string {
 	if budget == 0 || schedules > budget {
 		return "still exploring, after " + english.Thousands(schedules) + " schedules"

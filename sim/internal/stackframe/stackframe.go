@@ -19,8 +19,8 @@ const (
 	// Wlmsim is this module, and the libraries with which it runs a node. Its tests, test data and
 	// examples count as User, since they use it as a user does.
 	Wlmsim
-	// Library is any other module with a version, such as golang.org/x/sync. Under -trimpath, a
-	// module in a replace line has a version too, so the user may well have written it.
+	// Library is any other module with a version, such as golang.org/x/sync. Under -trimpath, a module that go.mod
+	// replaces with a local directory has a version too. So a Library may be the user's own code.
 	Library
 	// User is all other code.
 	User
@@ -32,8 +32,8 @@ func (o Origin) IsUsers() bool { return o == User || o == Library }
 const module = "github.com/wlmsim/wlmsim/"
 
 var (
-	// standard lists the standard library by name, because the usual test, a first element without a
-	// dot, would also match a user's module named "myapp".
+	// standard matches the import paths of the standard library by name. The usual rule is that the first element
+	// of a standard path has no dot, but that also holds for a user's module named "myapp".
 	standard = regexp.MustCompile(`^(archive|bufio|bytes|cmp|compress|container|context|crypto|database|` +
 		`debug|embed|encoding|errors|expvar|flag|fmt|go|hash|html|image|index|internal|io|iter|log|` +
 		`maps|math|mime|net|os|path|plugin|reflect|regexp|runtime|` +

@@ -20,7 +20,8 @@ const Supported = "go1.27.3"
 // alsoTested is another release of Go that the overlay is known to fit.
 const alsoTested = "go1.26.8"
 
-// Toolchain is a Go installation outside the module cache.
+// Toolchain is a Go installation to which the overlay can be applied. It is never in the module cache, because Go
+// allows no overlay on files there.
 type Toolchain struct {
 	Root    string // GOROOT
 	Version string // such as go1.26.8
