@@ -11,8 +11,8 @@ import (
 // stops or stalls, and when OpenSearch's failure detection declares it dead. A restart, or the start of a second
 // process with the node's name, also counts as an absence.
 //
-// An absence is never forgotten. Most nodes learn of a return by gossip, so faults on other nodes can hold up that news
-// for any length of time. The zero value is ready to use.
+// An absence is never forgotten, not even when the node returns. Most other nodes learn of the return by gossip,
+// and faults anywhere in the cluster can delay that news for any length of time. The zero value is ready to use.
 type absences struct {
 	started []string                 // the nodes that have started at least once
 	first   map[string]time.Duration // the time of each node's first absence

@@ -46,8 +46,8 @@ func (a *allowance) suspend(delayed *history.Event) {
 	}
 }
 
-// faultPeriod is the time during which some faults affect the cluster. It lasts while any of them
-// is in force, and until the cluster has had time to recover from the last one.
+// faultPeriod is the time during which a set of faults affects the cluster. The period lasts while any of the
+// faults is in force, and then until the cluster has had time to recover from the last one.
 type faultPeriod struct {
 	active   int
 	recovery allowance

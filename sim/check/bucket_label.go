@@ -11,8 +11,9 @@ import (
 // maxBucketPrincipals is how many users or roles of one bucket a message lists.
 const maxBucketPrincipals = 3
 
-// bucketLabel names a bucket in a message: "group g, user U", or only "group g" for the bucket of a whole group.
-// U is the hash that stands for the user in events. The run, which has sent the searches, replaces it with the name.
+// bucketLabel names a bucket in a message: "group g, user U", or only "group g" for the bucket of a whole group. U
+// is the hash that stands for the user in events. The checks do not know the user's name, so the code that runs the
+// scenario later replaces the hash with the name.
 //
 // The bucket's user or role is looked up only when the label is printed. Most labels are never printed, because a
 // message has only the first violation of an invariant.
@@ -22,7 +23,8 @@ type bucketLabel struct {
 	requests    *bucketsDistinct
 	coordinator incarnation
 	hash        uint64
-	group       string // group is printed beside the hash of an unknown bucket, unless it is "".
+	// group is printed beside the bucket's hash if requests has no record of the bucket. It may be "".
+	group string
 }
 
 func (l bucketLabel) String() string {
@@ -44,7 +46,8 @@ func (l bucketLabel) String() string {
 	return fmt.Sprintf("bucket %016x", l.hash)
 }
 
-// nameBucketOf names the bucket that these users or roles have requested.
+// nameBucketOf returns a bucket's name for a message, such as "group g, users A, B". principals has the users or
+// roles that have requested permits of the bucket.
 func (s bucketSpace) nameBucketOf(principals []string) string {
 	var noun string
 	switch s.attribute {

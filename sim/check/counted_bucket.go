@@ -6,7 +6,8 @@ import "slices"
 // permits apart, so that checking a request for a permit need not visit the permits of running searches, of which
 // there may be thousands. The zero value can be read, and is empty.
 type countedBucket struct {
-	// bySearch has all permits, oldest first. Successive searches can have the same name.
+	// bySearch has all permits by their search. A search's name can be reused by a later search, so a key can have
+	// several permits. The oldest comes first.
 	bySearch map[request][]*countedPermit
 	// A permit is in unused if its search has ended or its coordinator has died, and otherwise in inUse. The key
 	// of both maps is [countedPermit.number].

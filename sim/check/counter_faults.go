@@ -6,9 +6,9 @@ import "github.com/wlmsim/wlmsim/sim/history"
 // key is the name of a node, or "" for the faults that apply to all nodes.
 type counterFaults map[history.Sides]faultActivity
 
-// faultActivity shows whether a fault was in force at any time during a search. active is the number of faults
-// in force now. changes increases whenever one begins or ends, so comparing two values of it shows whether that
-// happened in between.
+// faultActivity is a snapshot of the faults that make a node's counts fail. active is the number of faults in force
+// now. changes increases whenever such a fault begins or ends. So if two snapshots have the same value of changes,
+// no fault began or ended between them.
 type faultActivity struct{ active, changes int }
 
 func (c counterFaults) observe(e *history.Event) {

@@ -16,7 +16,8 @@ type incarnation struct {
 
 func incarnationOf(e *history.Event) incarnation { return incarnation{e.Node, e.Incarnation} }
 
-// String names the process in a message. It counts the starts only if a node of that name has run before.
+// String names the process in a message. It includes the number of the start only if a node of that name has run
+// before.
 func (i incarnation) String() string {
 	if i.number <= 1 {
 		return "node " + i.node
@@ -27,7 +28,7 @@ func (i incarnation) String() string {
 // searchLabel names a search in a message, as in `search "a" (group g, node m1)`.
 type searchLabel struct {
 	name        string
-	group       string // group is the ID of the search's group. The run replaces it with the name.
+	group       string // the ID of the search's group; the code that runs the scenario replaces it with the name
 	coordinator incarnation
 }
 

@@ -9,12 +9,13 @@ import (
 	"github.com/wlmsim/wlmsim/sim/history"
 )
 
-// limiterGrants follows the permits that a test's own limiter grants, to find one that was granted in a
-// full bucket. The moment of a grant is unknown: it lies between the events [probe.AcquireBegin] and
-// [probe.Acquired]. So a grant is a violation only if every order that fits those events exceeds a limit.
+// limiterGrants follows the permits that a test's own [wlm.Limiter] grants, to find a permit that was granted
+// although its bucket was full. The exact moment of a grant is unknown: it lies between the events
+// [probe.AcquireBegin] and [probe.Acquired]. So the check reports a violation only if a limit is exceeded in every
+// order of the grants that fits those events.
 //
-// Counting in a wrapper around the limiter would need a lock. That lock would order the limiter's calls,
-// and could hide its data races from the race detector.
+// A wrapper around the limiter could count the permits exactly, but would need a lock. That lock would serialize
+// the limiter's calls, and so could hide its data races from the race detector.
 type limiterGrants struct {
 	model *model
 	// clock counts the observed events. Unlike their timestamps, it gives all events a strict order.
@@ -32,8 +33,8 @@ type visibleStates struct {
 	first  *version
 	newest uint64
 
-	// notified is the latest version that all listeners have seen, since the time notifiedAt.
-	// notifiedEarlier is the latest one that they had seen before that time.
+	// notified is the latest version that all listeners have seen, and notifiedAt is when they had seen it.
+	// notifiedEarlier is the latest version that they had seen before that timestamp.
 	notified, notifiedEarlier uint64
 	notifiedAt                time.Duration
 }
@@ -61,7 +62,8 @@ type limiterWait struct {
 	since    uint64
 }
 
-// limiterGrant is a permit that was granted between two values of [limiterGrants.clock].
+// limiterGrant is a permit that the limiter has granted. requested and acquired are the values of
+// [limiterGrants.clock] between which the grant happened.
 type limiterGrant struct {
 	requested, acquired uint64
 	limit               int
@@ -117,7 +119,8 @@ func (l *limiterGrants) seeState(node incarnation, number uint64) {
 	}
 }
 
-// endWait notes that the throttle has decided on a search, and returns when its wait began at the earliest.
+// endWait records that the throttle has decided on a search. It returns the earliest value of [limiterGrants.clock]
+// at which that search can have requested its permit.
 func (l *limiterGrants) endWait(e *history.Event) (since uint64) {
 	caller := limiterCaller{incarnationOf(e), e.Search}
 	wait := entry(l.waiting, caller)
@@ -139,8 +142,9 @@ func (l *limiterGrants) add(e *history.Event) (limit int) {
 	return grant.limit
 }
 
-// highestLimit returns the limit that a search has read, or a higher one that is in force at its grant.
-// A limiter may admit a waiting search because the limit was raised or removed.
+// highestLimit returns the limit against which the grant in e is judged. That is the limit which the search has
+// read, unless a newer cluster state with a higher limit was in force at the grant. A limiter is allowed to admit a
+// waiting search because the limit has since been raised or removed.
 func (l *limiterGrants) highestLimit(e *history.Event) int {
 	states := entry(l.nodes, incarnationOf(e))
 	if states.first == nil || states.newest <= e.Version {
@@ -169,9 +173,9 @@ func bucketLimit(s *cluster.State, groupID string) int {
 	return math.MaxInt
 }
 
-// heldUnder returns a lower bound on the permits that a bucket held just after the last of the grants whose
-// limit is at most limit. It counts those grants, and the grants with a higher limit that were complete before
-// the last of those was requested.
+// heldUnder returns how many permits a bucket certainly held just after its latest grant under a low limit, which
+// means a limit no higher than the argument. It counts all grants under a low limit. It counts a grant under a
+// higher limit only if that grant was complete before the last request under a low limit began.
 //
 // For example, search a gets a permit with a limit of 2, and b gets one with a limit of 1. If a had its permit
 // before b's request, the result for limit 1 is 2, which is a violation. If the requests overlapped, b may have

@@ -9,7 +9,8 @@ import (
 // failedRequest is a coordinator's request to an owner or a data node that has timed out, or has ended with an error.
 type failedRequest struct {
 	from, to string // to is "" if the run does not show where the request went.
-	// The request was in flight within this period, which may be that of its whole search.
+	// The request was in flight at some time between sentAt and failedAt. If its own times are unknown, these are
+	// the arrival and the end of its search.
 	sentAt, failedAt time.Duration
 }
 
@@ -23,9 +24,9 @@ type failedRequest struct {
 //
 // model.mu guards all fields.
 type requestCauses struct {
-	// everywhere is true if every request has a cause. That is so if the scenario's own network or delays can make
-	// requests fail (see [canBreakContact]), and in a live run. It is also so once an exploration has let time
-	// pass while it held messages.
+	// everywhere is true if any request between any two nodes may fail. That is so if the network or the delays
+	// that the scenario configures can make requests fail (see [canBreakContact]), and in a live run. It is also so
+	// once an exploration has let time pass while it held messages.
 	everywhere bool
 	// faults has the injected faults for which [canBreakContact] is true.
 	faults   outages
@@ -46,8 +47,10 @@ func (c *requestCauses) observe(e *history.Event) {
 	}
 }
 
-// hasOwnCause reports whether one of a request's two nodes has ever been absent, or a fault lay between the two during
-// the request or in the [rejoinBound] before it. It also returns true if the second node is unknown.
+// hasOwnCause reports whether something at a request's sender, at its receiver or on their link explains why the
+// request failed. One cause is that either node has ever been absent; see [absences]. The other is a fault between
+// the two nodes, during the request or in the [rejoinBound] before it. The result is also true if the receiver is
+// unknown, or if c.everywhere is set.
 func (c *requestCauses) hasOwnCause(r failedRequest) bool {
 	if c.everywhere || r.to == "" {
 		return true
@@ -62,8 +65,9 @@ func (c *requestCauses) hasOwnCause(r failedRequest) bool {
 // rejoinBound returns how long two nodes may take to find each other after a fault between them, in a cluster of the
 // given size. That is [recoveryBound] for up to 16 nodes, and 20 s more for every further eight.
 //
-// A node contacts the members that it has lost in rounds, and a round can wait for a third node that does not respond.
-// Two nodes may need two exchanges, so the bound allows for two passes through all members, and for two more rounds.
+// A node tries to contact the members that it has lost in rounds, up to eight members per round. A round can take
+// 10 s if one of them does not respond. Two nodes may need two contacts to agree again, so the bound allows for two
+// passes through all members, plus two more rounds.
 func rejoinBound(nodes int) time.Duration {
 	const (
 		membersPerRound = 8                // rejoinAtOnce in package gossip

@@ -24,8 +24,9 @@ type statesEqual struct {
 	recent map[uint64]NodeState
 }
 
-// recentVersions is how many cluster state versions are kept for comparing nodes with each other.
-// It bounds memory. If a node lags further behind when it skips versions, its previous state is not compared.
+// recentVersions is how many cluster state versions are kept for comparing nodes with each other. It bounds memory.
+// If a node skips ahead from a version that is no longer kept, [statesEqual.applying] cannot compare that node's
+// previous state.
 const recentVersions = 256
 
 func (*statesEqual) reads() []probe.Step { return []probe.Step{history.ReplicaEvent} }

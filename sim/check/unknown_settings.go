@@ -31,7 +31,8 @@ var readsSettings = []scenario.Invariant{
 	scenario.AdmissionMatches, scenario.GrantsMatch, scenario.StatsMatch,
 }
 
-// lacks describes a setting of t that v does not list, or returns "".
+// lacks returns a phrase such as "the key burst" if t has a key or an attribute that v does not list. Otherwise it
+// returns "".
 func (v vocabulary) lacks(t *cluster.Throttling) string {
 	for field, value := range reflect.ValueOf(t).Elem().Fields() {
 		key, _, _ := strings.Cut(field.Tag.Get("json"), ",")
@@ -62,12 +63,13 @@ func (m *model) findUnknownSettingLocked(prev, next *cluster.State) {
 	}
 }
 
-// restsOnUnknownLocked reports whether a result may rest on a setting that the checks do not know.
+// restsOnUnknownLocked reports whether a result is unreliable, because its check reads throttling settings and some
+// group has a setting that the checks do not know.
 func (m *model) restsOnUnknownLocked(r Result) bool {
 	return m.unknownSetting != "" && slices.Contains(readsSettings, scenario.Invariant(r.Name))
 }
 
-// unlessUnknown returns r, or an inconclusive result if r may rest on a setting that the checks do not know.
+// unlessUnknown returns r, or an inconclusive result if a setting that the checks do not know makes r unreliable.
 func (m *model) unlessUnknown(r Result) Result {
 	m.mu.Lock()
 	defer m.mu.Unlock()

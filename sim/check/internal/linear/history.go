@@ -67,7 +67,7 @@ type GroupOperation struct {
 	*Operation
 	outcome  outcome
 	Returned *cluster.Group // This is the group in the response, or nil if there is none.
-	position int            // This is the index in the list of all operations.
+	position int            // This is the operation's index in [History.all].
 }
 
 // OutcomeUnknown reports whether s is a write that may take effect at any later time, or never.

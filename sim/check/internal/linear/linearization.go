@@ -27,7 +27,9 @@ type linearization struct {
 	name      string
 	history   []GroupOperation // The operations are sorted by the times of their requests.
 	stepsLeft *int
-	// followsList makes the search try all writes in the order in which they were listed, whatever their outcome.
+	// followsList makes the search try all writes in the order in which the caller has listed them, including those
+	// of unknown outcome. Otherwise only the successful writes are tried in that order; see
+	// [linearization.nextWrites].
 	followsList bool
 
 	results  map[revision][]*readResult // This has each distinct result of the reads once.
@@ -100,7 +102,7 @@ func newLinearization(history []GroupOperation, name string, stepsLeft *int) *li
 	return l
 }
 
-// findResult returns the result of the reads that have seen g, or nil if there are none.
+// findResult returns the [readResult] of the reads that have seen the group in the state g, or nil if no read has.
 func (l *linearization) findResult(g *cluster.Group) *readResult {
 	for _, r := range l.results[revisionOf(g)] {
 		if reflect.DeepEqual(r.group, g) {
@@ -171,7 +173,8 @@ func (l *linearization) canRestore(seen *readResult, now groupState) bool {
 	return slices.ContainsFunc(seen.writes, func(i int) bool { return !l.isPlaced(i) })
 }
 
-// completeWithWrite is like complete, for the orders that begin with a change of the group.
+// completeWithWrite is like [linearization.complete], but tries only the orders whose next operation is a write
+// that changes the group.
 func (l *linearization) completeWithWrite(now groupState) bool {
 	for _, i := range l.nextWrites() {
 		next, ok := l.try(now, &l.history[i])

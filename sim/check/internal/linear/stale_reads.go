@@ -57,8 +57,9 @@ func anyIsStale(history []GroupOperation, reads, writes []*GroupOperation) bool 
 	return false
 }
 
-// lastProduced returns the latest time at which a write that a read may have seen can have taken effect.
-// possible is false if all writes began after the read.
+// lastProduced returns the latest time at which the revision that a read has seen can have been produced. writes
+// has the writes that can produce that revision. possible is false if all of them began after the read had
+// returned, so that the read cannot have seen any.
 func lastProduced(writes []*GroupOperation, read *GroupOperation) (at time.Duration, possible bool) {
 	at = -forever
 	for _, write := range writes {
