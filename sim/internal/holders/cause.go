@@ -46,7 +46,7 @@ func (t *tally) causeKeyOf(about topic, b *result.FullBucket) causeKey {
 	return key
 }
 
-// causes sums the tallies of all periods by their cause.
+// causes sums the tallies of all periods by their cause; see [causeKey].
 type causes map[causeKey]*cause
 
 type cause struct {
@@ -54,7 +54,8 @@ type cause struct {
 	first, last int // indices of the first and the last period that had this cause
 }
 
-// add adds a tally of a period. The periods must come in order.
+// add adds the tally one, which belongs to the period with the given index, to the sum for its cause. The calls
+// must be in the order of the periods.
 func (all causes) add(key causeKey, period int, one *tally) {
 	c := all[key]
 	if c == nil {

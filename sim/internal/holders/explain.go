@@ -130,7 +130,8 @@ func (t *tally) fullBucket(about topic) result.FullBucket {
 	return b
 }
 
-// causeOf returns the cause of a 429, as [result.Causes] names it in JSON, given the owner's reply.
+// causeOf returns the cause of a 429, as [result.Causes] names it in JSON. reply is the reply of the shared
+// bucket's owner, or "" if the search requested no shared permit.
 func causeOf(reply string) string {
 	switch reply {
 	case "":

@@ -12,14 +12,16 @@ const (
 	// retries are mentioned only if they hold at least 3 of them. The same goes for its second most common wait,
 	// and for its clients that gave up. Likewise, a fault must explain 300 ms of a permit that was held for 2 s.
 	notable = 0.15
-	// minStuckPermits and minStuckShare decide whether stuck permits are mentioned in addition to the
-	// largest holder's waits. One stuck permit matters under a limit of 5, if it was stuck at more than
-	// half of the 429s. Under a limit of 100, more than 4 must be stuck on average.
+	// minStuckPermits and minStuckShare decide whether a description mentions stuck permits (see [findStuck]) in
+	// addition to the largest holder's waits. The mean number of stuck permits per 429 must exceed both
+	// minStuckPermits and this share of the limit. Under a limit of 5, one permit is enough if it was stuck at more
+	// than half of the 429s. Under a limit of 100, more than 4 must be stuck on average.
 	minStuckPermits = 0.5
 	minStuckShare   = 0.04
 )
 
-// mainWaits returns a holder's most common wait, and the second if that is notable.
+// mainWaits returns a holder's most common wait. It adds the second most common wait if that accounts for a
+// [notable] fraction of the holder's permits.
 func mainWaits(h *result.Holder) []result.Wait {
 	waits := withOneQueue(h.Waits)
 	if len(waits) > 1 && waits[1].Share >= notable {
@@ -47,8 +49,10 @@ func findStuck(b *result.FullBucket, named []result.Wait) (holder int, stuck res
 			// A wait for a remote cluster is ordinary too, unless it is long. If the largest holder keeps
 			// its permits for up to 1 s, a remote search counts as stuck from 2 s.
 			ordinary := w.Kind == result.WaitWork || w.Kind == result.WaitRemote && w.Longest < 2*b.Holders[0].Longest
-			// Suppose that 5% of a holder's permits are seen in a queue, and are held for up to 1.1 s, against
-			// 1 s for its most common wait. They are not stuck: all its searches pass through that queue.
+			// Ignore a rare wait if it hardly prolongs its permits. Suppose that 5% of a holder's permits are seen
+			// in a queue, and are held for up to 1.1 s, while those with its most common wait are held for up to 1
+			// s. The permits in the queue are then not stuck, since all of the holder's searches just pass through
+			// that queue.
 			inPassing := w.Share < notable && w.Longest <= (1+notable)*h.Waits[0].Longest
 			if ordinary || inPassing || held <= negligible || slices.ContainsFunc(named, sameReason) {
 				continue

@@ -25,13 +25,14 @@ type poolTally struct {
 	harmed                  counts // number of harmed searches, by the pool's node
 	rejected, partial       int
 	latest                  time.Duration // scenario time of the last response that counts in rejected or partial
-	// These are the times at which clients saw the searches that count in rejected and in harmed.
+	// rejectedAt has the times of the responses that count in rejected, and harmedAt the times of those that count
+	// in harmed.
 	rejectedAt, harmedAt spans
 
 	// These fields are filled only at a sample of the rejections. Each sample is multiplied by the number of
 	// rejections that it stands for.
 	threads counts // busy threads, by holder
-	faults  counts // The key is the fault that slowed the pool, or "".
+	faults  counts // number of rejections, by the fault that slowed the pool, or "" for none
 }
 
 func newPoolTally() *poolTally {
@@ -228,7 +229,9 @@ func (p *poolTally) describeThreads(holder string) string {
 	return capitalized(hadThreads(holder, share)) + ", and " + listHolders(others) + " the rest."
 }
 
-// describeHarm says what the pools have caused besides 429s, or returns "".
+// describeHarm returns a sentence about the searches that got only partial results, or "" if the pools caused only
+// 429s. If every harmed search was later rejected by another pool too, and so counts for that pool (see
+// [poolTally]), the sentence says that instead.
 func (p *poolTally) describeHarm() string {
 	switch {
 	case p.partial > 0 && p.rejected > 0:

@@ -9,8 +9,9 @@ import (
 )
 
 const (
-	// A cause is intermittent if its breaks add up to more than minBreakShare of the time from its first to its
-	// last 429. A gap below minBreak is no break, because even a steady overload has such gaps.
+	// These constants decide whether a cause of 429s is reported as intermittent. A break is a gap of at least
+	// minBreak without such 429s. Shorter gaps do not count, because even a steady overload has them. A cause is
+	// intermittent if its breaks add up to more than minBreakShare of the time from its first to its last 429.
 	minBreakShare = 0.25
 	minBreak      = time.Second
 )
@@ -18,8 +19,9 @@ const (
 // span has the times of the first and the last of some 429s or responses, on the scenario's clock.
 type span struct{ first, last time.Duration }
 
-// spans has one span for each tally that went into a sum. A tally covers the searches that were sent between two
-// changes of the run, so the gaps between the spans show when a cause ended and came back.
+// spans has the times of the 429s in a [tally]. A tally that is the sum of others keeps one span for each of them.
+// Each of those tallies covers the searches that were sent between two changes of the run, such as faults. So the
+// gaps between the spans show when a cause ended and came back.
 type spans []span
 
 // include widens the span so that it contains a time. It is only for a tally that is not a sum of others, and so

@@ -69,7 +69,9 @@ func (p *permit) explain(found finding, now time.Time) finding {
 	aftermath := ordinary || found.reason == reason{kind: result.WaitQueue}
 	unexplained := found.reason == reason{kind: result.WaitSilent}
 	age := now.Sub(p.since)
-	if previous.kind == result.WaitBacklog { // The search waited before it had the permit.
+	// The search piled up on its coordinator before it had the permit, so count its age from the start of that
+	// wait.
+	if previous.kind == result.WaitBacklog {
 		age = now.Sub(previous.first)
 	}
 
@@ -121,7 +123,8 @@ func (t *Tracker) Resuming(fault Wait, since time.Time) {
 
 	view := t.config.Cluster()
 	i.findWaits(view)
-	// A pause keeps all of the node's attempts waiting, and a hold only those that have reached its step.
+	// A pause keeps all of the node's attempts waiting. A hold stops only the attempts that have reached its named
+	// step.
 	if fault.Kind == result.WaitHold {
 		attempts = requestsHeldAt(fault, view)
 	}
