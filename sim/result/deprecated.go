@@ -16,7 +16,8 @@ type Legacy struct {
 	Outcomes  []Outcome // Exploration.Outcomes
 }
 
-// deriveLegacy fills r.Legacy. It keeps the values that only a migrated result has.
+// deriveLegacy fills r.Legacy from the current fields. It keeps the values that cannot be derived, which only a
+// result that was read from format 1 has.
 func (r *Result) deriveLegacy() {
 	r.Scenario = cmp.Or(r.About, r.Name())
 	r.VirtualSeconds = r.SimulatedSeconds

@@ -11,8 +11,8 @@ type Explanation struct {
 	Description string  `json:"description"`
 	// Rejected counts the attempts that got a 429 from the full pool. Throttled is then 0.
 	Rejected int `json:"rejected,omitempty"`
-	// Until is when the last 429 came, if that was after To: a search counts for the period in which it was
-	// first sent, also if it is retried or held up. Otherwise Until is 0.
+	// Until is the time of the last 429 if that was after To, and otherwise 0. A 429 can come after To because a
+	// search counts for the period in which it was first sent, even if it is retried or delayed beyond that period.
 	Until float64 `json:"until,omitempty"`
 	// First and Last are the times of the first and the last 429. If a full pool caused no 429, they are the times
 	// of the first and the last response that it affected. They are nil in a result of release 0.6.0 or earlier.
@@ -100,7 +100,8 @@ const (
 	WaitHold   WaitKind = "hold"   // A delay step keeps the search at a named step.
 	WaitEnded  WaitKind = "ended"  // The search has ended, but the bucket's owner still counts its permit.
 
-	// WaitBacklog means that the search piled up with others on a paused or held coordinator, before it
-	// had a permit. They then asked for their permits all at once.
+	// WaitBacklog means that the search piled up with others on its coordinator before it had a permit, because the
+	// coordinator was paused or delayed searches at a named step. Those searches then requested their permits all
+	// at once.
 	WaitBacklog WaitKind = "backlog"
 )
