@@ -34,7 +34,8 @@ const (
 var earlierFindings = regexp.MustCompile(` ?` + countsPattern + `( ` + uncheckedRemovals + `)?(?: (?:` + controlPattern + `))?`)
 
 // describeFaults returns a sentence that says how many seeds fail a file, and how many fail without each of its
-// faults. It returns "" if no seed has reached a verdict, for example because the time was up.
+// faults. It returns "" if no seed has reached a verdict, for example because the time was up. It also returns "" if
+// the file has no faults and slippageRuledOut is false.
 //
 // If slippageRuledOut is false, the file may fail for another reason than the original did (see [cure]). The
 // sentence then does not claim that any fault is unnecessary.
