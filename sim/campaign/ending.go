@@ -21,7 +21,7 @@ type ending struct {
 	noise   bytes.Buffer // what it wrote to standard error
 
 	partial   *result.Result // what a stopped run or a failing exploration had found, or nil
-	dismissed bool           // whether it was ended after a result, so that no run is to blame
+	dismissed bool           // whether the campaign killed it on purpose, after a result
 }
 
 // busy matches a goroutine of the simulation that is not blocked.

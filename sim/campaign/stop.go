@@ -14,16 +14,19 @@ const grace = 5 * time.Second
 // findings, SIGQUIT for its goroutines, and SIGKILL ends it. The worker has [grace] to respond to each.
 type stopper struct {
 	process *os.Process
-	// deadline fires at the time limit of the current run or, after a signal, at the end of its grace.
+	// deadline fires when the current run times out. Once a signal has been sent, it fires [grace] after that
+	// signal.
 	deadline *time.Timer
-	// next is the signal that follows the grace. It is 0 until the first signal has been sent.
+	// next is the signal to send if the worker is still running [grace] after the previous signal. It is 0 until the
+	// first signal has been sent.
 	next syscall.Signal
 }
 
 // isStopping reports whether the worker has been sent a signal.
 func (s *stopper) isStopping() bool { return s.next != 0 }
 
-// allow sets the time limit anew, unless the worker is stopping.
+// allow restarts the worker's timeout, so that it expires after limit. It does nothing if the worker is already
+// being stopped.
 func (s *stopper) allow(limit time.Duration) {
 	if !s.isStopping() {
 		s.deadline.Reset(limit)
@@ -51,7 +54,7 @@ func (s *stopper) timeOut(mayHaveFindings bool) {
 	s.next = syscall.SIGQUIT
 }
 
-// dismiss kills a worker of which nothing more is wanted.
+// dismiss kills the worker at once, because no further result is needed from it.
 func (s *stopper) dismiss() { s.send(syscall.SIGKILL) }
 
 // escalate sends the next signal to a worker that has used up its grace.

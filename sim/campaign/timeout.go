@@ -30,8 +30,8 @@ func (c *Config) timeoutOf(tracker *progresstext.Tracker, now time.Time) *timeou
 	return t
 }
 
-// catchUp replaces the time of the last progress report by the later one at which the run has stopped.
-// It does nothing if t is nil.
+// catchUp updates t.reached.At to the simulated time at which the run has stopped, which can be later than its last
+// progress report. It does nothing if t is nil.
 func (t *timeout) catchUp(simulatedSeconds float64) {
 	at := time.Duration(simulatedSeconds * float64(time.Second)).Round(time.Millisecond)
 	if t != nil && at > t.reached.At && (t.reached.PlannedEnd == 0 || at < t.reached.PlannedEnd) {
@@ -39,8 +39,8 @@ func (t *timeout) catchUp(simulatedSeconds float64) {
 	}
 }
 
-// message says how far the run got. For a run that was advancing it suggests a timeout, and for any
-// other it shows where the run was. dump has the stacks of all goroutines.
+// message says how far the run got. If the run's clock was still advancing, the message suggests a longer timeout.
+// Otherwise it shows the stacks of the goroutines that held up the clock. dump has the stacks of all goroutines.
 func (t *timeout) message(dump string) string {
 	text := fmt.Sprintf("timeout after %v", t.after)
 	at, end := scenario.Duration(t.reached.At), scenario.Duration(t.reached.PlannedEnd)

@@ -101,7 +101,7 @@ func (ex *explorer) reportUnmerged(finished <-chan executionResult) {
 	preview.unexercised, preview.groupNames = slices.Clone(ex.unexercised), maps.Clone(ex.groupNames)
 
 	for x := range finished {
-		preview.inconclusiveReason = "" // A stuck schedule must not hide the failure of an earlier one.
+		preview.inconclusiveReason = "" // Otherwise add would ignore every result after a stuck schedule.
 		_, _ = preview.add(x)           // The later merge into ex reports any error.
 		preview.schedulesLeft = max(0, preview.schedulesLeft-1)
 		if len(finished) == 0 {

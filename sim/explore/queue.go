@@ -33,9 +33,9 @@ func newScheduleQueue(b bounds) *scheduleQueue {
 	return q
 }
 
-// shuffle makes the queue yield the schedules with equally many preemptions in a random order, which is
-// the same in every exploration. Neighbors in the queue are so alike that they tend to miss the
-// same bug, and a large exploration may never get past them.
+// shuffle makes the queue yield the schedules with equally many preemptions in a random order, which is the same in
+// every exploration. Schedules that are next to each other in the queue are so alike that they tend to miss the same
+// bug. Without shuffling, a large exploration could be stopped before it has tried anything different.
 func (q *scheduleQueue) shuffle() { q.shuffler = rand.New(rand.NewPCG(0, 0)) }
 
 // keepCanonical removes the queued schedules that are not canonical (see [twins]), and keeps such schedules from

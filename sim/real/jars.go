@@ -26,7 +26,7 @@ type Build struct {
 	Throttles bool
 
 	classPath  string
-	principals bool // its tasks can be given a user and roles
+	principals bool // true if a search's task can carry a user and roles for the throttle
 }
 
 // Open finds the jars of a build in dir, which is a folder of jars or an OpenSearch
@@ -100,7 +100,8 @@ func hasClassWith(jar, prefix, text string) (bool, error) {
 	return false, nil
 }
 
-// globIn returns the matches of a pattern in a directory, whose name may have brackets.
+// globIn returns the files in dir that match a pattern. It escapes brackets in dir, which would otherwise be read as
+// part of the pattern.
 func globIn(dir, pattern string) []string {
 	escaped := strings.ReplaceAll(dir, "[", "[[]")
 	matches, _ := filepath.Glob(filepath.Join(escaped, pattern)) // It fails only for a malformed pattern.

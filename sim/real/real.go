@@ -131,8 +131,7 @@ func compile(ctx context.Context, folder, jdk, jars string) (string, error) {
 	return classes, nil
 }
 
-// Stop ends the nodes at once, also those that are held at a step, and removes their
-// files.
+// Stop ends the nodes at once, even nodes that are blocked by [Cluster.Hold], and removes their files.
 func (c *Cluster) Stop() error {
 	if c.process != nil {
 		_ = c.input.Close() // fails only if the process has ended

@@ -41,7 +41,7 @@ func (x *Exchange) String() string {
 func Read(from io.Reader) ([]Exchange, error) {
 	var list []Exchange
 	decoder := json.NewDecoder(from)
-	decoder.UseNumber() // 1.0 is not 1
+	decoder.UseNumber() // Keep numbers as text, so that 1.0 and 1 count as different.
 	for decoder.More() {
 		var x Exchange
 		if err := decoder.Decode(&x); err != nil {
@@ -64,7 +64,8 @@ func Write(to io.Writer, list []Exchange) error {
 	return nil
 }
 
-// LateCounts is long enough for a real node to count what it has answered.
+// LateCounts is a suitable limit for [Play] on a real node. It is long enough for the node to update its counters
+// after a response.
 const LateCounts = 300 * time.Millisecond
 
 // Play sends the requests of a list to a node, one after the other, and returns them with that node's responses. A
@@ -100,7 +101,8 @@ func Play(ctx context.Context, url string, list []Exchange, limit time.Duration)
 	return played, nil
 }
 
-// contextIDs are the last IDs of a scroll and of a point in time, by their field in a response.
+// contextIDs holds the latest scroll ID and point-in-time ID that a node has returned, under the keys "_scroll_id"
+// and "pit_id". They replace the placeholders $_scroll_id and $pit_id in later requests.
 type contextIDs map[string]string
 
 func (ids contextIDs) remember(response any) {

@@ -2,8 +2,8 @@ package fuzz
 
 import "time"
 
-// writeCalmCluster writes an idle cluster in which one thing happens at a time. No other
-// fault can excuse a leaked shared permit, and the number of throttled searches is known.
+// writeCalmCluster writes an idle cluster in which one thing happens at a time. The checks therefore cannot blame a
+// leaked shared permit on an unrelated fault, and the test can expect an exact number of throttled searches.
 func (g *generator) writeCalmCluster() {
 	t := &episodeWriter{generator: g}
 	limit := 1 + g.IntN(3)

@@ -28,8 +28,8 @@ func (w *episodeWriter) newSearchID() string {
 	return w.newID()
 }
 
-// twinSearches sends two equal searches through one node, and disconnects the client of one. The
-// other must not notice, even if the node lets them share work.
+// twinSearches sends two equal searches through one node, and disconnects the client of one. The other search must
+// be unaffected, even if the node lets the two searches share work.
 func (w *episodeWriter) twinSearches(at time.Duration) {
 	takes := w.upTo(100 * ms)
 	fields := fmt.Sprintf("%s, via: %s, index: logs, takes: %v%s", w.sender(w.group), w.biasedNode(), takes, w.options())
@@ -58,9 +58,10 @@ func (w *episodeWriter) overfillWithCommonID() {
 	w.now += 2 * time.Second
 }
 
-// abandonContexts opens scrolls and points in time that no client closes. A first page can outlast
-// its keep-alive or lose its client, while other requests make the data nodes look at their contexts.
-// This comes late in a test, so that no later request cleans up by chance.
+// abandonContexts opens scrolls and points in time that no client closes. The first page of a scroll can run for
+// longer than its keep-alive, or its client can disconnect. Meanwhile, other searches use the test's earlier scroll
+// and point in time, which makes the data nodes look at their search contexts. These steps come late in a test, so
+// that no later request frees a leaked context by chance.
 func (w *episodeWriter) abandonContexts() {
 	for range 1 + w.IntN(2) {
 		id := w.newID()

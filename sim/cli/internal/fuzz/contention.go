@@ -5,7 +5,8 @@ import (
 	"fmt"
 )
 
-// contention is a race of two equal clients, which meet at every lock and counter on their path.
+// contention describes a race in which two clients send the same searches to one bucket. They therefore compete for
+// every lock and counter that those searches use.
 type contention struct {
 	limit, free int      // the bucket's limit, and how many of its permits are free when the race begins
 	searches    []string // how each of a client's searches ends: finishes, holds or fails
@@ -50,7 +51,7 @@ var contentions = [...]contention{
 
 func (k limitKind) shared() bool { return k == sharedLimit || k == overflowLimit }
 
-// contendedLimits is [generator.limits] for the test's contention.
+// contendedLimits is like [generator.limits], but takes the size and kind of the limit from the test's [contention].
 func (g *generator) contendedLimits() (text string, capacity int) {
 	c := g.contention
 	text = fmt.Sprintf("by: %s, resiliency_mode: %s",

@@ -10,7 +10,8 @@ const (
 	// livenessDeadline is how long a majority of the nodes may take, after its faults have ended, to have a leader
 	// and to know each other as members.
 	livenessDeadline = 10 * time.Second
-	// leaderChecks is how long OpenSearch's failure detection keeps a leader that is silent.
+	// leaderChecks is how long the followers wait for a silent leader before they replace it, under OpenSearch's
+	// failure detection.
 	leaderChecks = 33 * time.Second
 )
 
@@ -40,7 +41,9 @@ func (w *episodeWriter) healMajority(outsider string) {
 	loss, deadline := "crash: "+outsider, healed+livenessDeadline
 	if w.chance(40) {
 		loss = pick(w.generator, "pause: "+outsider, "link: ["+outsider+", rest], loss: 1")
-		if w.openSearchDetection { // A paused follower begins its checks only when it resumes.
+		// OpenSearch's failure detection replaces a silent leader only after several failed checks. Count their time
+		// from the healing, because a paused follower begins its checks only when it resumes.
+		if w.openSearchDetection {
 			deadline += leaderChecks
 		}
 	}

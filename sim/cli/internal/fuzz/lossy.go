@@ -10,7 +10,7 @@ func (g *generator) writeLossyCluster() {
 	t.writeNodes()
 	loss := pick(g, 0.02, 0.1, 0.25, 0.4)
 	if len(t.managers) > 1 {
-		loss = min(loss, 0.05) // With more, the leader may not last until the groups are created.
+		loss = min(loss, 0.05) // With more loss, no leader may last long enough to create the groups.
 	}
 	g.printf("  loss: %v", loss)
 	g.writeGroups()

@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// ruleDelay is how long after its response a change of a rule is in force. It is a little above the
-// tests' wlm.rule.sync_refresh_interval_ms of 1000, the least that this setting allows.
+// ruleDelay is how long to wait after the response to a change of a rule, until every node must have loaded the
+// change. It is a little above the tests' wlm.rule.sync_refresh_interval_ms of 1000, the least that this setting
+// allows.
 const ruleDelay = 1100 * ms
 
 // write sends a request that may change the cluster state, and surrounds it with searches that would show the
@@ -36,8 +37,9 @@ func (w *episodeWriter) writeStep(at time.Duration, format string, args ...any) 
 	w.write(at, fmt.Sprintf(format, args...)+", id: "+id, id, w.anyNode())
 }
 
-// readsOf returns the fields of a search for each way in which a step's change can show, and
-// how long after its response it must show.
+// readsOf returns the YAML fields of several searches whose outcome the given step can change. For example, the
+// deletion of an index affects searches by its name, by an alias and by patterns. delay is how long after the step's
+// response the change must be in force.
 func (w *episodeWriter) readsOf(step string) (reads []string, delay time.Duration) {
 	action, rest, _ := strings.Cut(step, ": ")
 	name, _, _ := strings.Cut(rest, ",")

@@ -56,7 +56,8 @@ func (s *sparse) shardDeadline(recovered time.Duration) (deadline time.Duration,
 	if !found {
 		return recovered, !s.hasFault(isolates, s.nodes...)
 	}
-	// The data nodes must notice the crash before they would give up on a silent node anyway.
+	// Set an early deadline, so that it tests whether the data nodes react to the crash itself. Later, they would
+	// give up on a silent coordinator anyway. If another fault can hide the crash from them, use the late deadline.
 	noticed := crash.start + 2*quietPeriod
 	hidesCrash := func(f sparseFault) bool { return f.action != crash.action && f.start <= noticed }
 	if slices.ContainsFunc(s.faults, hidesCrash) {

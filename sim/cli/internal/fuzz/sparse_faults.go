@@ -27,7 +27,8 @@ const (
 	restarts                     // The node loses all that it had in memory.
 )
 
-// sparseStart is when the contexts of a sparse cluster are open, so that requests and faults may begin.
+// sparseStart is the time from which requests and faults may begin. By then, the scroll and the points in time of
+// [sparse.openContexts] are open.
 const sparseStart = time.Second
 
 // longestFault outlasts all [timeScales] but [wlm.SharedTTL], the five minutes after which an owner checks whether
@@ -35,8 +36,8 @@ const sparseStart = time.Second
 // time.
 const longestFault = 80 * time.Second
 
-// drawFaults repeats each fault a little more than one time scale later. A timeout that began in the first
-// fault then expires around the second, so that the node's attempt to recover fails too.
+// drawFaults generates two or three random faults, and repeats each a little more than s.scale later. A timeout that
+// began in the first fault then expires around the second, so that the node's attempt to recover fails too.
 func (s *sparse) drawFaults() {
 	kinds := subset(s.generator, s.partitionNode, s.partitionNode, s.partitionNode, s.partitionPair,
 		s.slowLink, s.pause, s.crash, s.slowNode)
@@ -103,7 +104,8 @@ func (s *sparse) hasFault(least faultEffect, nodes ...string) bool {
 	})
 }
 
-// before returns a time before a fault. Some are so close to it that a request's first messages are in flight.
+// before returns a random time at which to send a request before the fault f. Sometimes the time is so close to the
+// fault that the request's first messages are still in flight when the fault begins.
 func (s *sparse) before(f sparseFault) time.Duration {
 	if s.chance(25) {
 		return f.start - time.Duration(s.IntN(3000))*time.Microsecond

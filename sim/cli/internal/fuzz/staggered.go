@@ -50,7 +50,7 @@ func (g *generator) writeStaggeredCluster() {
 		strings.Join(t.nodes, ", "), pick(g, 20*time.Second, time.Minute))
 }
 
-// borderlineLatency returns a latency, or a range of them, between 20 and 60 ms.
+// borderlineLatency returns a network latency between 20 and 60 ms, as a single value or as a range.
 func (w *episodeWriter) borderlineLatency() string {
 	return w.maybe(30, "20ms..") + (20*ms + w.upTo(40*ms)).String()
 }

@@ -6,7 +6,7 @@ type theme int
 
 const (
 	mixed       theme = iota // any actors
-	contended                // equal clients at one bucket; see [contention]
+	contended                // two clients send the same searches to one bucket; see [contention]
 	newGroup                 // searches can see a new group before its counters exist (the registration lag)
 	firstLimit               // the cluster's first limit turns the throttle on; see wlm.GateListener
 	enabling                 // the mode changes to enabled
