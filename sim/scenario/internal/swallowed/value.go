@@ -93,8 +93,8 @@ func splitAtKeys(typed string, isMissing func(string) bool) (entries []string, f
 // punctuation that nobody types in place of a comma, so "ann (group: ops)" and "ou=group: ops" are names.
 //
 // Losing an expectation or a limit does the most harm, so "expect" and the keys that end in "_limit" are caught in
-// more cases. Any space, digit or bracket after the colon is enough, and so is a key that stands as a word of its
-// own. "team/expect:prod" has none of these, and is still a name.
+// more cases. Any space, digit or "[" after the colon is enough, and so is a key that stands as a word of its own.
+// "team/expect:prod" has none of these, and is still a name.
 func startsValue(key, before, after string) bool {
 	last, _ := utf8.DecodeLastRuneInString(before)
 	next, _ := utf8.DecodeRuneInString(after)
