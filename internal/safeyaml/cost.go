@@ -16,7 +16,8 @@ const (
 	// maxEmptyValues bounds the keys and list items without a value. For each, the parser inserts a token, which
 	// moves all later tokens.
 	maxEmptyValues = 1000
-	// maxProperties bounds anchors, tags, explicit keys and directives, each of which can nest.
+	// maxProperties bounds the total number of anchors, tags, explicit keys ("? key") and directives. They can nest
+	// without brackets or dashes, so maxNesting does not cover them.
 	maxProperties = 1000
 	// maxDocuments bounds the document markers "---" and "...". At each marker, the parser copies all later
 	// documents.
@@ -71,7 +72,7 @@ type openKey struct {
 type keySet map[string]bool
 
 type openBracket struct {
-	keys             int // This many keys were open before the bracket.
+	keys             int // the length of parseCost.keys when the bracket opened
 	mapping, hasPair bool
 	names            keySet
 }

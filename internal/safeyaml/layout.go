@@ -10,7 +10,8 @@ import (
 // item, the key with any quotes, and the rest of the line.
 var keyPattern = regexp.MustCompile(`^( *)(- +)?(\w[\w.-]*|"[^"]+"|'[^']+'):( .*)?$`)
 
-// quoted matches a string in quotes, whose brackets do not count.
+// quoted matches a string in quotes. [unclosedBrackets] removes such strings, because a bracket inside one opens
+// nothing.
 var quoted = regexp.MustCompile(`"[^"]*"|'[^']*'`)
 
 // line is a line of text that is neither blank nor a comment. If it has neither a dash nor a key, it is part of a value.
@@ -95,8 +96,9 @@ type block struct {
 // any unusual but valid indentation nearby.
 const misfitCost = 100
 
-// arrange assigns each line to its blocks. It returns the blocks that are open at the end, outermost first, and
-// a score for how odd the indentation is. The score is 0 if every block is indented alike and no key lacks a value.
+// arrange sets the list and mapping of each line to the [block] that its indentation puts it in. It returns the
+// blocks that are open at the end, outermost first, and a score for how odd the indentation is. The score is 0 if
+// every block is indented alike and no key lacks a value.
 func arrange(lines []line) (open []block, oddity int) {
 	// These maps count the blocks by their step, which is how much further a block is indented than its key. A
 	// step of two spaces starts with a count of 1, so that it is the most common step in a short file.

@@ -7,7 +7,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/bucketowner"
 )
 
-// nodeOrOwner checks the target of a fault: a node, one of the given words, or the owner of a bucket.
+// nodeOrOwner validates the target of a fault. That can be a node's name, one of the given keywords such as
+// "leader", or "owner of GROUP", the node that grants the permits of the group's shared_limit.
 func (c *checker) nodeOrOwner(path, name string, words ...string) {
 	bucket, namesOwner := bucketowner.Parse(name)
 	switch {
@@ -49,7 +50,8 @@ func (f *File) definitionsOf(name string) []Group {
 	return slices.DeleteFunc(f.definitions(), func(g Group) bool { return g.Name != name })
 }
 
-// definitions is [File.definitionsOf] for all groups.
+// definitions returns the declarations of all groups, including those of remote clusters, and the group of each
+// put_group action. A name can therefore occur several times.
 func (f *File) definitions() []Group {
 	all := slices.Clone(f.Groups)
 	for _, r := range f.Remotes {

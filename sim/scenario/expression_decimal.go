@@ -85,7 +85,8 @@ func (op operator) apply(a, b any) (any, error) {
 	return value, nil
 }
 
-// applyToFloats is apply with a static result type, which the compiler needs.
+// applyToFloats is like [operator.apply], but returns a float64. Expr needs that static type to check the enclosing
+// expression.
 func (op operator) applyToFloats(a, b any) (float64, error) {
 	result, err := op.apply(a, b)
 	if err != nil {

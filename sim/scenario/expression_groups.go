@@ -10,8 +10,9 @@ import (
 	"github.com/wlmsim/wlmsim/internal/throttlekey"
 )
 
-// groupVar is the hidden function behind state.NODE.groups.NAME. No expression can spell its name.
-// The groups are not a field of [NodeState], because a map would make that type unusable with ==.
+// groupVar is the name of the hidden function to which state.NODE.groups.NAME is compiled. The name contains a dot,
+// so no expression can call the function directly. The groups are not a field of [NodeState], because a map would
+// make that type unusable with ==.
 const groupVar = "state.groups"
 
 // groupUsage is the usage example for error messages.

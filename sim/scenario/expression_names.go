@@ -83,7 +83,8 @@ func (f *File) names(scope Scope) *names {
 	return n
 }
 
-// errorsReadBy returns each ID for which some observed value reads ID.error.
+// errorsReadBy returns the id of each request whose error an expression of explore.observe reads, as in
+// a.error.type.
 func errorsReadBy(observed []Observed) (ids []string) {
 	for _, o := range observed {
 		for _, match := range errorField.FindAllStringSubmatch(string(o.Value), -1) {

@@ -51,7 +51,8 @@ func (l LoadAnswer) during(id string) LoadAnswer {
 	return l.narrowed(func(p *Period) { p.During = append(slices.Clip(p.During), id) })
 }
 
-// narrowed selects a shorter period, without counting its searches yet.
+// narrowed returns a LoadAnswer for a shorter period, to which narrow changes the current one. Its counts are 0
+// until [LoadAnswer.counted] fills them in.
 func (l LoadAnswer) narrowed(narrow func(*Period)) LoadAnswer {
 	if l.selection == nil {
 		return LoadAnswer{}

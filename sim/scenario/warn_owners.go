@@ -89,7 +89,8 @@ func (f *File) chargesOf(group string) *bucketowner.Charges {
 	return charges
 }
 
-// stepSenders is like [File.Senders], for the searches of steps and explorations and for their lookups.
+// stepSenders returns the user, roles, index and group header of each search that a step or an exploration sends,
+// including the nested searches of terms lookups. [File.Senders] does the same for a load.
 func (f *File) stepSenders() (all []Traced) {
 	contexts := f.searchContexts()
 	for _, a := range slices.Concat(f.actions(InRun), f.actions(InExplore)) {

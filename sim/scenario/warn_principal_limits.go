@@ -25,11 +25,12 @@ type principalLimit struct {
 	reached bool
 	// charged is true if any search of the group has the user or role that the limit needs.
 	charged bool
-	// mayBeCharged is true if such a search can join the group, but only a run can tell whether it does.
+	// mayBeCharged is true if a search with that user or role might join the group, but only a run can tell whether
+	// it does.
 	mayBeCharged bool
 }
 
-// deletion is a delete_group action that can succeed.
+// deletion is a delete_group action that may succeed, because its group is not among the [File.undeletableGroups].
 type deletion struct {
 	action *Action
 	step   *Step // nil for an action of an exploration
@@ -140,7 +141,8 @@ func (f *File) principalLimits() *principalLimits {
 	return p
 }
 
-// define records the limit of g, if that is per user or role.
+// define records the limit of g in p.groups if g sets "by" to a user or a role. The other arguments become the
+// fields of the [principalLimit].
 func (p *principalLimits) define(path string, g *Group, setBy *Step, since string) {
 	if by, ok := throttleby.Lookup(g.By); ok {
 		p.groups[g.Name] = &principalLimit{name: g.Name, path: path + ".by", by: by, setBy: setBy, since: since}

@@ -17,8 +17,9 @@ import (
 // anyIndex stands for an index expression that every pattern matches. No index can have this name.
 const anyIndex = "\x00"
 
-// rulesFor returns the rules that may match a search, on its coordinator or in a remote cluster. A remote
-// cluster sees its own indices without the alias, and no principal.
+// rulesFor returns the rules that may match a search, on its coordinator or in a remote cluster. For a search of
+// far:logs, the rules of the cluster far see the index logs, and no user or roles. Like [Tagger.appendMatching],
+// rulesFor marks the rules as matched.
 func (t *Tagger) rulesFor(s Traced) []*cluster.Rule {
 	rules := t.appendMatching(nil, wlm.Principal{User: s.User, Roles: s.Roles}, s.Index, "")
 	for part := range strings.SplitSeq(s.Index, ",") {
@@ -32,7 +33,8 @@ func (t *Tagger) rulesFor(s Traced) []*cluster.Rule {
 	return rules
 }
 
-// searchContexts knows the indices of a file's scrolls and points in time.
+// searchContexts records the indices of a file's scrolls and points in time. A later search that uses one of these
+// names no index itself, so the rules are matched against the recorded indices.
 type searchContexts struct {
 	file *File
 	// indices maps the id of a step that opens a scroll or a point in time to the index expression that the rules
@@ -60,7 +62,8 @@ func (f *File) searchContexts() searchContexts {
 	return c
 }
 
-// senders is like [File.Senders], for a search step and then each of its lookups.
+// senders returns the user, roles, index and group header that the rules see for a search step, and then for each
+// of its terms lookups. [File.Senders] does the same for a load.
 func (c searchContexts) senders(s *Search) (all []Traced) {
 	own := cmp.Or(c.indices[cmp.Or(s.Pit, s.PageOf)], s.Index)
 	for _, index := range append([]string{own}, s.Lookups...) {

@@ -58,7 +58,8 @@ func firstKey(object string) string {
 // nginxRequest matches an nginx record from its address, or the dash before its user, to the start of its request.
 var nginxRequest = regexp.MustCompile(`( -|\d(\.\d+){3}) [^"]+ \[[^]]+\d\d\] "[A-Z]+ `)
 
-// holdsNginxRecord reports whether the end of a line has a further record of nginx.
+// holdsNginxRecord reports whether rest, the text after the request in an nginx line, contains a second nginx
+// record.
 func holdsNginxRecord(rest string) bool {
 	return strings.Contains(rest, `] "`) && nginxRequest.MatchString(rest)
 }
@@ -87,7 +88,8 @@ func holdsSlowLogRecord(rest string) bool {
 	return false
 }
 
-// noteJoined records that a line has a further record, which is not read.
+// noteJoined adds a line to [Log].Joined. The line holds more than one record, and the records after the first are
+// not read.
 func (r *reader) noteJoined(line int) {
 	if r.Joined.Lines == 0 {
 		r.Joined.First = line

@@ -11,10 +11,12 @@ import (
 // [reader.hasRoom] and [Reclaim].
 const manySearches = 500_000
 
-// bytesPerSearch is the size of a [Search] and of the row of a trace that callers make from it.
+// bytesPerSearch is the memory that each search needs: 56 bytes for a [Search], and 112 for the row of a trace that
+// callers make from it.
 const bytesPerSearch = 56 + 112
 
-// hasRoom reports whether another search fits in memory. If not, the input ends with an error.
+// hasRoom reports whether another search fits in memory, and grows r.Searches if it is large and full. If the
+// search does not fit, hasRoom makes all further reads of the file fail with an error that says so.
 func (r *reader) hasRoom() bool {
 	n := len(r.Searches)
 	if n < manySearches || n < cap(r.Searches) || r.source.err != nil {
@@ -25,7 +27,7 @@ func (r *reader) hasRoom() bool {
 	const margin, maxFactor = 1.03, 25
 	expected := max(n+n/4, int(float64(n)*min(margin/r.source.fraction(), maxFactor)))
 	if memwatch.CheckRoom(int64(expected)*bytesPerSearch) != nil {
-		expected = n + n/4 // the rest of the file may hold fewer searches
+		expected = n + n/4 // Grow by less. The rest of the file may hold fewer searches than estimated.
 	}
 	if err := memwatch.CheckRoom(int64(n) * bytesPerSearch); err != nil {
 		r.source.err = fmt.Errorf("after %d searches: %w; use a shorter period", n, err)

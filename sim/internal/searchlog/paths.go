@@ -15,8 +15,9 @@ var apiPath = regexp.MustCompile(
 // that counts as a search has had no search's path in that field.
 const enoughPaths = 1000
 
-// pathFinder looks for request paths in the fields that are not read as such. If a proxy's log has them
-// under an unknown name, its writes cannot be told from its searches.
+// pathFinder looks for request paths, such as /logs/_search, in fields that are not read as the path, so that the
+// user can be told about such a field. If a proxy's log has its paths under an unknown name, every request counts
+// as a search, even a write.
 type pathFinder struct {
 	byField  map[string]*pathCounts
 	current  map[string]string // the paths of the record that is being read, by field
@@ -69,8 +70,9 @@ func (p *pathFinder) countSearch(rec *record) {
 	}
 }
 
-// unmappedField returns the field with the most request paths, and whether all of them are searches. It
-// returns "" if there is none, or if mapping it would change nothing.
+// unmappedField returns the field with the most request paths, for [Log].UnmappedPaths. onlySearches is true if
+// every record that was read as a search has a search's path in that field. name is "" if there is no such field,
+// or if reading it as the path would change nothing.
 func (p *pathFinder) unmappedField() (name string, onlySearches bool) {
 	if p.mapped || len(p.byField) == 0 {
 		return "", false

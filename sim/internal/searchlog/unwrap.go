@@ -15,9 +15,10 @@ const (
 	nginxSyntax
 )
 
-// findRecord skips the prefix that syslog, kubectl, docker compose or another log collector put
-// before a record. Prefixes vary too much to be listed, so it looks for how each record starts.
-// An nginx line keeps its prefix, since it is parsed outwards from its time.
+// findRecord returns the record in a line, and its syntax, or the whole line and noSyntax. It skips any prefix that
+// syslog, kubectl, docker compose or another log collector has put before the record. Prefixes vary too much to be
+// listed, so it looks for how each kind of record starts. An nginx line keeps its prefix, because
+// [reader.addNginxLine] finds the fields relative to the bracketed time.
 func findRecord(line string) (string, syntax) {
 	for i := range len(line) {
 		switch rest := line[i:]; {
@@ -74,7 +75,8 @@ func (rec *record) isWrapper() bool {
 	case has(searchMarks...), has(userField, loggerField):
 		return false
 	case syntax == jsonSyntax && (strings.Contains(message, "time") || strings.Contains(message, `"log"`)):
-		// Without one of these words, the JSON may be just a query.
+		// Require "time" or "log" in the message. JSON without either may be just a query that an application
+		// logged.
 		return true
 	}
 	return rec.hasExact(streamField, partField) || !has(timeField, dateField)

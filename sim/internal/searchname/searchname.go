@@ -18,7 +18,8 @@ const (
 	RemoteMark Mark = "@" // before the alias of a remote cluster
 )
 
-// Attempt returns the name of an attempt, counted from 1, of the request with the given number in a load.
+// Attempt returns the name of one attempt of a load's request. Attempts count from 1. For request 17 of load "web",
+// the first attempt is "web-17" and the second is "web-17.2".
 func Attempt(load string, number uint64, attempt int) string {
 	name := load + string(NumberMark) + strconv.FormatUint(number, 10)
 	if attempt > 1 {
@@ -74,8 +75,8 @@ func IsRemote(name string) bool { return strings.Contains(name, string(RemoteMar
 // WasSentTo reports whether a search runs on a remote cluster whose alias is, or begins with, the given one.
 func WasSentTo(name, alias string) bool { return strings.Contains(name, string(RemoteMark)+alias) }
 
-// CutNumber removes a mark, and any digits after it, from the end of a name. It reports whether the name ends in
-// that way. If not, it returns the whole name.
+// CutNumber removes a mark, and any digits after it, from the end of a name. With [ItemMark], "a#2" gives "a". If
+// the name does not end in that way, CutNumber returns the whole name and false.
 func CutNumber(name string, mark Mark) (stem string, ok bool) {
 	stem, ok = strings.CutSuffix(strings.TrimRight(name, "0123456789"), string(mark))
 	if !ok {
@@ -84,12 +85,12 @@ func CutNumber(name string, mark Mark) (stem string, ok bool) {
 	return stem, true
 }
 
-// attemptSuffix matches what follows the name of a load in that of an attempt: the number of the request, that of
-// a retry, and that of an item of a multi-search.
+// attemptSuffix matches what follows the load's name in the name of an attempt, such as "-17.2#3" in "web-17.2#3".
+// It has the number of the request, and optionally those of the attempt and of an item of a multi-search.
 var attemptSuffix = regexp.MustCompile(`-\d+(\.\d+)?(#\d+)?$`)
 
-// Load returns the name of the load in that of an attempt, or of an attempt's item. It returns false for a name of
-// any other form, including that of a nested or remote search.
+// Load returns the name of the load that sent an attempt, or an item of an attempt. For example, "web-17.2#3" gives
+// "web". It returns false for a name of any other form, including that of a nested or remote search.
 func Load(name string) (load string, ok bool) {
 	suffix := attemptSuffix.FindStringIndex(name)
 	if suffix == nil {

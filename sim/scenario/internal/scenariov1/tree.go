@@ -92,7 +92,8 @@ func (n *node) deriveText(key, text string) *node {
 	return made
 }
 
-// keyedBy returns a copy of n with the text and position of name as its key.
+// keyedBy returns a copy of n whose key is the text of the scalar name. Errors about the key point at the position
+// of name.
 func (n *node) keyedBy(name *node) *node {
 	c := *n
 	c.key, c.keyAt = name.text(), name.at

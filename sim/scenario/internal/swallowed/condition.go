@@ -12,7 +12,8 @@ var (
 	// clauseEnd matches what ends a clause, which is one comparison or one chain of them.
 	clauseEnd  = regexp.MustCompile(`\s(and|or)\b|&&|\|\||[;:]|\?\s|$`)
 	comparison = regexp.MustCompile(`[<>]|[=!]=|\sin\b`)
-	// oneWayRange matches the clauses "0 < x <= y" and "1s > x > y".
+	// oneWayRange matches a clause that begins with a number and has two comparisons in the same direction, such as
+	// "0 < x <= y" or "1s > x > y".
 	oneWayRange = regexp.MustCompile(`^\s*[-+]?\.?\d[\w.%µ]*\s*(<=?[^<>=]+<=?|>=?[^<>=]+>=?)[^<>=]+$`)
 	// unlikeProse matches text that looks like a list item of a scenario, and not like the words of a comment. It
 	// has a comparison or a brace, or it begins with a key such as "never:" or "at:".
@@ -115,7 +116,7 @@ func isStatus(text string) bool {
 	return number == 0 || (http.StatusText(number) != "" && class != 1 && class != 3)
 }
 
-// blank returns a text of the same length that has no operators.
+// blank returns a filler of the same length as text. It hides any operators in text, but keeps all offsets valid.
 func blank(text string) string { return strings.Repeat("~", len(text)) }
 
 // withoutBrackets blanks out the text inside brackets, so that an operator there is not taken for one of the

@@ -35,8 +35,9 @@ var (
 	leadingDash = regexp.MustCompile(`[\r\n][ \t]*-[ \t]*`)
 )
 
-// InValue returns an error if the value of key has swallowed another key, or a list item with keys of its own.
-// isMissing reports whether the value's mapping allows a key, but lacks it.
+// InValue returns an error if typed, the unquoted value of key, runs on into another key, or into a list item with
+// keys of its own. isMissing reports whether the enclosing mapping allows a key but lacks it. Only such a word
+// counts as a key.
 //
 // Inside braces, the parser ignores the colons in a value. That is invalid YAML, but files rely on it for names
 // such as "service account: etl", so a colon alone is no error.
@@ -62,7 +63,8 @@ func InValue(key, typed string, isMissing func(key string) bool) error {
 	return fmt.Errorf("missing comma before %s: write %s: %s (or quote the value)", first, key, strings.Join(entries, ", "))
 }
 
-// splitAtKeys splits a value before each key that it has swallowed, and returns the first such key, or "".
+// splitAtKeys splits a value before each key that it has run on into. For example, "bob expect: 429" gives "bob"
+// and "expect: 429". It also returns the first such key, or "".
 func splitAtKeys(typed string, isMissing func(string) bool) (entries []string, first string) {
 	from := 0
 	for _, at := range possibleKey.FindAllStringSubmatchIndex(typed, -1) {
@@ -114,7 +116,8 @@ func missingSuffix(word string, isMissing func(string) bool) string {
 	return word
 }
 
-// InListItem returns an error if a name in a list has swallowed the next item.
+// InListItem returns an error if typed, an unquoted name in a list, runs on into the next item. That happens if the
+// next item is indented too far.
 func InListItem(typed string) error {
 	dash := leadingDash.FindStringIndex(typed)
 	if dash == nil {
