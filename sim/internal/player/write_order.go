@@ -18,8 +18,9 @@ type Receipt struct {
 	// Version returns the version of the cluster state that the write produced, or 0 if there is none. It is
 	// called at the end of the run. It stays nil if the write certainly changed nothing.
 	Version func() uint64
-	// InvalidIn is set for a write that got an error. It lists the versions of the cluster state in which the
-	// write would get that error, oldest first.
+	// InvalidIn is set for a write that has certainly failed. It lists the versions of the cluster state in which
+	// the write would get that kind of error, oldest first. Only the versions that were current while the write
+	// was in progress are considered.
 	InvalidIn []uint64
 }
 

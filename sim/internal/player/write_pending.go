@@ -136,9 +136,8 @@ func (p *pendingWrites) tryToSend(w *write, backend Backend, n Node, correction 
 }
 
 // stuckBefore returns a cutoff time. An undecided write that began before it counts as stuck, and later writes no
-// longer wait for it. Without a cutoff, the timeouts of writes that wait for each other would add up. A write
-// could also wait forever, if it waits because of a pause, and the step that ends this pause comes "after" the
-// write.
+// longer wait for it. Without a cutoff, the timeouts of writes that wait for each other would add up. A write that
+// waits because of a pause could also block the step that ends the pause, if that step names the write in "after".
 //
 // While a leader has queued changes, stuckBefore returns the zero time, so that no write counts as stuck. A later
 // write would only join the same queue.
