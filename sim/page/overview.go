@@ -63,7 +63,7 @@ func listTitle(results []*result.Result) string {
 	return title
 }
 
-// seedRow is a row of the list that stands for several seeds of one file, profile and compared value.
+// seedRow is a row in the list of results that sums up several runs which differ only in their seeds.
 type seedRow struct {
 	Places   []int  `json:"places"` // positions, from 1, of those of its results that fit into the page
 	Text     string `json:"text"`
@@ -126,7 +126,8 @@ func newSeedRow(runs []*result.Result, places map[*result.Result]int) seedRow {
 	return row
 }
 
-// losses counts the searches of a run that were not served in full, the worst outcome first.
+// losses counts a run's searches that were not served in full, with one count per outcome. The worst outcome comes
+// first, so comparing two such lists finds the worse run.
 func losses(r *result.Result) []int {
 	s := &r.Searches
 	return []int{s.Errors(), s.Rejected, s.Throttled(), s.GaveUp, s.Partial, s.TimedOut}

@@ -18,9 +18,9 @@ import (
 const (
 	maxProfileTables = 8
 	maxProfileBytes  = MaxBytes / 50
-	maxStepsAlone    = 24 // steps in the table of a page's only file
+	maxStepsAlone    = 24 // steps in a table, if the page has no other
 	maxStepsAmong    = 6  // steps in each of several tables
-	maxPrelude       = 2  // equal steps that such a table shows before its first difference
+	maxPrelude       = 2  // equal steps that a shortened table shows before its first difference
 )
 
 // profileTables shows the files that ran under several profiles, as profiles.js reads them.
@@ -29,7 +29,8 @@ type profileTables struct {
 	Omitted int               `json:"omitted,omitempty"` // the number of tables that did not fit
 }
 
-// profileTable has a column for each profile of one file, so that a bug stands beside its fix.
+// profileTable compares the runs of one file, with a column for each profile. A profile that has a bug thus
+// appears next to the profile that fixes it.
 type profileTable struct {
 	File    string          `json:"file"`
 	Detail  string          `json:"detail,omitempty"` // the compared values, and the seed if there are several
@@ -62,8 +63,9 @@ type profileCell struct {
 
 func (r profileRow) differs() bool { return len(r.Cells) > 1 }
 
-// profileTablesOf compares the profiles of each file. Among several files, it leaves out those in which nothing
-// differs. Failures come first, and then the bugs that only some of the profiles have.
+// profileTablesOf returns a table for each file that ran under several profiles. If there are several such files,
+// it leaves out those whose runs all passed and do not differ. Tables with a failure come first; see [interest]
+// for the order.
 func profileTablesOf(results []*result.Result, places map[*result.Result]int) (profileTables, error) {
 	sets := profileSets(results)
 	alone := len(sets) == 1
@@ -180,8 +182,8 @@ func (s profileSet) table(places map[*result.Result]int, stated map[string]bool,
 	return t
 }
 
-// bugRows has a row for each known bug of some runs. A bug that an earlier table has stated comes last, since the
-// file is more likely to be about another one.
+// bugRows returns a row for each known bug that any of the runs has reproduced. stated has the bugs that earlier
+// tables have shown. Their rows come last, since this file is more likely to be about a different bug.
 func bugRows(runs []*result.Result, stated map[string]bool) []profileRow {
 	var all result.Result
 	for _, r := range runs {
@@ -203,7 +205,8 @@ func bugRows(runs []*result.Result, stated map[string]bool) []profileRow {
 	return append(fresh, repeated...)
 }
 
-// bugCell says whether a run has reproduced a bug. It has a tick only if the bug's invariants were checked and held.
+// bugCell says whether a run has reproduced a bug. The cell has a check mark only if the invariants that would
+// reveal the bug were checked, and passed.
 func bugCell(bug result.KnownBug, r *result.Result) profileCell {
 	for _, own := range r.KnownBugs() {
 		if own.Why == bug.Why && own.Provoked {
@@ -231,8 +234,9 @@ func bugCell(bug result.KnownBug, r *result.Result) profileCell {
 	return profileCell{Text: "– not checked"}
 }
 
-// summaryRows says what happened in runs that have no steps, or that did not all pass. For a run that passed, it says
-// how the searches ended, since the known bugs have their own rows.
+// summaryRows returns a row with each run's summary. A table has it if the runs have no step rows, or did not all
+// pass. For a run that passed, the summary is computed again without the checks, so that it says how the searches
+// ended. The known bugs already have their own rows.
 func summaryRows(runs []*result.Result) []profileRow {
 	row := profileRow{Label: "result"}
 	for _, r := range runs {
@@ -240,7 +244,7 @@ func summaryRows(runs []*result.Result) []profileRow {
 		if r.Verdict == check.Passed {
 			current := result.Result{Searches: r.Searches, Loads: r.Loads, Seed: r.Seed, Migrated: r.Migrated}
 			if r.Exploration != nil {
-				current.Exploration = new(*r.Exploration) // Add writes to it.
+				current.Exploration = new(*r.Exploration) // Copy it, since Add modifies it.
 			}
 			current.Add()
 			summary = current.Summary

@@ -43,7 +43,8 @@ func alignedSteps(runs []*result.Result) (rows []profileRow) {
 	return rows
 }
 
-// alignedRow joins the rows that some runs have for one step. An element of steps is nil if its run has none.
+// alignedRow combines the rows that several runs have for the same step into one row, with a cell for each run. An
+// element of steps is nil if that run has no such row.
 func alignedRow(action string, steps []*result.StepRow) profileRow {
 	row := profileRow{At: "–", Label: action, start: math.Inf(1)}
 	var times []string
@@ -86,8 +87,8 @@ func (r profileRow) merged() profileRow {
 
 // shownSteps chooses the steps that a table shows. If the page has only this table, and the steps are few, it
 // returns them all. Otherwise it returns the first steps whose results differ between the profiles. If there is
-// room, it adds the registration lags, and up to [maxPrelude] equal steps that are all that precedes the first
-// difference. The footer counts the differing steps that were left out.
+// room, it adds the registration lags, and the steps before the first difference, provided that those are no more
+// than [maxPrelude]. The footer counts the differing steps that were left out.
 func shownSteps(steps []profileRow, alone bool) (shown []profileRow, footer string) {
 	room := maxStepsAmong
 	if alone {

@@ -13,9 +13,10 @@ const maxSizeUsers = 12
 // sizeFigures has the figures of a result of wlmsim size, as size.js reads them. The terminal shows the same
 // figures.
 type sizeFigures struct {
-	// Names has the loads, groups and users in the table. The throttled searches of the first one are drawn.
+	// Names has the loads, groups and users in the table. The chart shows the throttled searches of the first
+	// name.
 	Names   []string   `json:"names"`
-	Further []string   `json:"further"` // the headings of the columns that are not drawn
+	Further []string   `json:"further"` // the headings of the columns that are shown only as text
 	Lines   []sizeLine `json:"lines"`   // one for each [result.Line]
 }
 
@@ -23,13 +24,13 @@ type sizeLine struct {
 	Throttled  percentage `json:"throttled"`
 	Dots       []float64  `json:"dots"`    // the throttled share of each run
 	P95        []p95Span  `json:"p95"`     // one for each name
-	Further    []string   `json:"further"` // the cells of the columns that are not drawn
+	Further    []string   `json:"further"` // the cells of the columns that are shown only as text
 	Busy       string     `json:"busy"`
 	Users      []sizeUser `json:"users,omitempty"`
 	MedianUser percentage `json:"median_user"`
 }
 
-// percentage is a share from 0 to 1 for a drawing, and its text.
+// percentage has a fraction in two forms: a number from 0 to 1 for a chart, and a text such as "12%".
 type percentage struct {
 	Share float64 `json:"share"`
 	Text  string  `json:"text"`

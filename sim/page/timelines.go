@@ -11,8 +11,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// withTimelines returns the results that get a timeline if it fits, in the order in which they claim the room. All
-// explorations come first, because their timelines are small and are the main part of their pages.
+// withTimelines returns the results that should get a timeline. If the page has no room for all their timelines,
+// earlier results have priority. All explorations come first, because their timelines are small and are the main
+// part of their pages.
 func withTimelines(listed, important []*result.Result) (some []*result.Result) {
 	for _, r := range listed {
 		if r.Exploration != nil {

@@ -11,13 +11,13 @@ import (
 // a node's response. Its times count from time 0 of the file.
 type Activity struct {
 	InFlight      int           // attempts that their node has not finished, even if the client has given up
-	OldestAttempt time.Duration // when the first of those began, if there is one
+	OldestAttempt time.Duration // when the oldest attempt in flight began, if there is one
 	LastAttempt   time.Duration // when the latest attempt began
 	BackingOff    int           // clients that wait to retry
-	NextRetry     time.Duration // when the first of those waits ends, if there is one
+	NextRetry     time.Duration // when the earliest backoff ends, if there is one
 }
 
-// Add includes the activity of other clients.
+// Add merges the activity of other clients into a.
 func (a *Activity) Add(other Activity) {
 	if a.InFlight == 0 || (other.InFlight > 0 && other.OldestAttempt < a.OldestAttempt) {
 		a.OldestAttempt = other.OldestAttempt
@@ -35,7 +35,7 @@ type activityTracker struct {
 	mu          sync.Mutex
 	inFlight    map[time.Duration]int // the number of attempts in flight, by the time at which they began
 	lastAttempt time.Duration
-	backoffs    minheap.Heap[struct{}] // by the time at which each ends
+	backoffs    minheap.Heap[struct{}] // one item for each backoff, ordered by the time at which it ends
 }
 
 // Activity returns what the load's clients are doing now.

@@ -34,7 +34,8 @@ func (h Histogram) Percentile(percent uint64) *int64 {
 	return nil
 }
 
-// Snapshot returns the counts and the latencies of a tally that is CountOnly.
+// Snapshot returns a copy of a tally's counts, and of its histogram of latencies. The histogram is empty unless
+// [Tally.CountOnly] is set.
 func Snapshot(t *Tally) (outcome.Counts, Histogram) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

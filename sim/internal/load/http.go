@@ -56,7 +56,8 @@ type Reply struct {
 	Err         error // why a [Client] got no response
 }
 
-// replyBody is what a client reads of the response to a search, a multi-search or an item.
+// replyBody has the fields that a client reads from the response to a search, to a multi-search, or to one item of
+// a multi-search.
 type replyBody struct {
 	Status    int
 	Error     replyError
@@ -73,7 +74,7 @@ type replyError struct {
 	CausedBy     failure   `json:"caused_by"`
 }
 
-// Response reads the reply to a search or a multi-search.
+// Response decodes the reply to a search or a multi-search, and classifies how it ended.
 func (r Reply) Response() Response {
 	var body replyBody
 	// Ignore the error. If the body is not the expected JSON, the status alone decides the outcome.
@@ -106,7 +107,7 @@ type Client struct {
 	User, Password string            // for basic authentication, if there is a password
 }
 
-// Do sends a message to a node of URLs, and reads the whole response.
+// Do sends a message to the named node, whose URL is in c.URLs, and reads the whole response.
 func (c *Client) Do(ctx context.Context, node string, m Message) Reply {
 	return c.DoAt(ctx, c.URLs[node], m)
 }

@@ -26,7 +26,9 @@ type Log struct {
 
 const chunkSize = 256
 
-// A chunk has consecutive searches of the log, which is only roughly in the order of sending.
+// A chunk has consecutive searches of the log. The log is only roughly in the order of sending, so a chunk also
+// stores the earliest and the latest time at which one of its searches was sent. [Log.Metrics] uses those times to
+// skip whole chunks.
 type chunk struct {
 	searches            *[chunkSize]logged
 	firstSent, lastSent time.Duration
@@ -115,11 +117,13 @@ func (l *Log) Count(place func(sent time.Duration) *Tally) {
 // A Span is the time from From, inclusive, to Until, exclusive.
 type Span struct{ From, Until time.Duration }
 
-// Latencies selects the latencies to summarize, each of which costs a sort.
+// Latencies selects which latencies [Log.Metrics] summarizes: those of the served searches, and those of all
+// searches. Each summary costs a sort, so callers select only what they need.
 type Latencies struct{ Served, All bool }
 
-// Metrics returns the metrics of the searches that were sent within the spans, which must not overlap. It
-// leaves out those that are yet to be sent at time now; see [Runner.CountSent].
+// Metrics returns the metrics of the searches that were sent within the spans, which must not overlap. A
+// simulation logs a search before it is sent, so Metrics leaves out the searches that are yet to be sent at the
+// time now; see [Runner.CountSent].
 func (l *Log) Metrics(now time.Duration, spans []Span, want Latencies) scenario.LoadAnswer {
 	l.mu.Lock()
 	defer l.mu.Unlock()

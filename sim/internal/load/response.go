@@ -15,13 +15,13 @@ import (
 // Response is how an attempt ended on its node.
 type Response struct {
 	Status    int  // 0 if the connection was refused or broke
-	Throttled bool // by a concurrency limit; a full pool also has status 429
+	Throttled bool // over a concurrency limit; not every 429 means that
 	Contended bool // rejected by the coordinator for a resource limit
 	// Cause is the exact cause of a 429, if the error states it, and otherwise 0.
 	Cause        outcome.Outcome
 	Partial      bool // some shards failed
 	TimedOut     bool // the search's timeout cut the work on some shard short
-	Disconnected bool // the client had left
+	Disconnected bool // the client had stopped waiting
 
 	// Items has the responses to the items of a multi-search with status 200. It is a pointer because package
 	// world exports Response, which must stay comparable.
@@ -90,7 +90,7 @@ func ResponseTo(err error) Response {
 		}
 		return r
 	}
-	status, kind, reason := rest.Explain(err) // A remote cluster may still have throttled the search.
+	status, kind, reason := rest.Explain(err) // The error may be a remote cluster's 429.
 	root := failure{}
 	if first, ok := errors.AsType[*cluster.Error](err); ok {
 		root = failure{string(first.Kind), first.Reason}
@@ -101,8 +101,8 @@ func ResponseTo(err error) Response {
 // failure is an error in a response.
 type failure struct{ Type, Reason string }
 
-// begins reports whether the error is a 429 with a certain reason. Concurrency limits, resource
-// limits and full pools have the same error type, so only the reason distinguishes them.
+// begins reports whether the error has the type of a 429, and a reason that begins with prefix. Concurrency
+// limits, resource limits and full pools have the same error type, so only the reason distinguishes them.
 func (f failure) begins(prefix string) bool {
 	return f.Type == string(cluster.TooMany) && strings.HasPrefix(f.Reason, prefix)
 }
@@ -129,8 +129,9 @@ func responseOf(status int, top, root failure) Response {
 	return r
 }
 
-// limitIn returns the limit that the message of a throttled search names. It reads only what follows
-// the last bracket, because the name of a group or user can be any text.
+// limitIn returns the outcome for the limit that a throttled search's error message names, such as
+// [outcome.NodeLimit]. It reads only what follows the last bracket, because the name of a group or user can be any
+// text.
 func limitIn(reason string) outcome.Outcome {
 	switch limits := reason[strings.LastIndexByte(reason, ']')+1:]; {
 	case strings.Contains(limits, "could not check its shared limit"):

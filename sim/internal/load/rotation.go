@@ -13,7 +13,7 @@ import (
 // which nodes gave no response. It is safe for concurrent use.
 type rotation struct {
 	mu    sync.Mutex
-	turns uint64 // taken so far
+	turns uint64 // turns of the round-robin that have been taken so far
 	// byNumber is true while a search's number decides its node, as number % len(nodes). That is right for a
 	// single open load until its first retry or avoided node, because it sends its searches in the order of their
 	// numbers. A search then gets the same node in the simulation and the fast model, and at every limit, even if

@@ -24,9 +24,9 @@ func (r *Request) route() string {
 	return p.standIn(p.via.nodes[drawn])
 }
 
-// usable returns the nodes that the next attempt may go to, of which there is at least one. A request
-// tries each available node before it returns to one, and never tries one twice in a row unless no other
-// is available. If all nodes are avoided, they all count as available.
+// usable returns the nodes that the next attempt may go to. The set is never empty. A request tries every
+// available node before it tries any node again. It tries the same node twice in a row only if no other node is
+// available. If all nodes are avoided, they all count as available.
 func (r *Request) usable(available nodeSet) nodeSet {
 	nodes := r.plan.via.nodes
 	if !available.hasAny(nodes) {
@@ -42,8 +42,8 @@ func (r *Request) usable(available nodeSet) nodeSet {
 	return available
 }
 
-// routePinned is route for a client that has a node of its own. It leaves that node only after it got no
-// response, or while the node is avoided, and then follows the order of [Failover].
+// routePinned is [Request.route] for a client that has its own node. The client leaves that node only after an
+// attempt got no response, or while the node is avoided. It then tries the other nodes in the order of [Failover].
 func (r *Request) routePinned(available nodeSet) string {
 	p := r.plan
 	home := p.Node(r.Number, 1)

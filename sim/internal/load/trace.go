@@ -8,7 +8,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// replay fills in a search from its arrival in a trace.
+// replay fills in a search from its row in a trace.
 func (p *Plan) replay(s *Planned, row *scenario.Traced) {
 	s.User = row.User
 	s.Roles = row.Roles
@@ -29,7 +29,8 @@ func (p *Plan) replay(s *Planned, row *scenario.Traced) {
 	s.ServiceTime = min(max(0, row.ServiceTime), s.SlowestShard)
 }
 
-// searchOverhead is what a search costs the fast model besides its shards, in shard requests.
+// searchOverhead is the fast model's work for one search, apart from the work for its shards. Its unit is the work
+// for one shard request.
 const searchOverhead = 4
 
 // Cost estimates the work of simulating a trace's rows, in shard requests. c must have its defaults filled in.

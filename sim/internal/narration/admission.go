@@ -18,7 +18,7 @@ type Admission struct {
 	SharedLimit               int
 	OwnerReply                string // such as [wlm.SharedFull]; "" if the history has none
 	OverLimit                 bool   // It got no permit, and its group is not in monitor mode.
-	Admitted                  bool   // It has begun to run.
+	Admitted                  bool   // The search has begun to run.
 }
 
 func newAdmission(read *history.Event) *Admission {
@@ -40,8 +40,8 @@ func (a *Admission) observe(e *history.Event) {
 	}
 }
 
-// Throttled reports whether the coordinator has decided on a 429. By a known bug, a search that is over its limit can
-// be admitted instead.
+// Throttled reports whether the coordinator has decided on a 429. That differs from OverLimit, because a known bug
+// can admit a search that is over its limit.
 func (a *Admission) Throttled() bool { return a.OverLimit && !a.Admitted }
 
 // Cause returns why a throttled search got no permit.

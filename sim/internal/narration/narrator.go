@@ -9,8 +9,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/searchname"
 )
 
-// Narrator has read all events, so it knows of each one what came before it and what followed. Its methods take
-// the index of an event.
+// Narrator describes the events of a run or a schedule. It has read them all, so an event's description can depend
+// on earlier and later events. Its methods take the index of an event.
 type Narrator struct {
 	events []history.Event
 	facts  []facts // one for each event
@@ -29,17 +29,18 @@ type facts struct {
 // have run, or when it goes down.
 type Lag struct {
 	End       int      // the index of the event that ends it, or the number of events if none does
-	NewGroups []string // The throttle's listener has created the counters of these groups.
+	NewGroups []string // the groups whose counters the throttle's listener has created during the lag
 	// CountersCreated is the index of the event that creates the last of those counters. The lag can go on after it.
 	CountersCreated int
 }
 
-// New reads the events, which must be all since the start of the nodes. The caller must not change them afterwards.
+// New reads the events, which must be complete from the start of the nodes. The caller must not change them
+// afterwards.
 func New(events []history.Event) *Narrator {
 	n := &Narrator{events: events, facts: make([]facts, len(events))}
 	nodes := nodestate.New(nil)
-	admissions := map[string]*Admission{} // the latest of each search's name
-	lags := map[*nodestate.Process]*Lag{} // until the listeners have run
+	admissions := map[string]*Admission{} // by search name; a repetition replaces the earlier admission
+	lags := map[*nodestate.Process]*Lag{} // the lags that have not ended
 	for i := range events {
 		e, f := &events[i], &n.facts[i]
 		effect := nodes.Observe(e)

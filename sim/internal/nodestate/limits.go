@@ -13,7 +13,8 @@ import (
 // The events alone do not show them, because a search to which no limit applies requests no permit.
 type RecordedLimits func(group string, version uint64) (limit result.GroupLimit, known bool)
 
-// LimitsOfRun returns the limits that a run has recorded. It returns nil for the results of early releases.
+// LimitsOfRun returns the limits that a run has recorded. It returns nil if the result has none, as when an early
+// release of wlmsim has stored it.
 func LimitsOfRun(r *result.Result) RecordedLimits {
 	if r.Timeline == nil || r.Timeline.Limits == nil {
 		return nil
@@ -35,7 +36,8 @@ func LimitsOfRun(r *result.Result) RecordedLimits {
 // limits knows the limits of the groups in each version of the cluster state.
 type limits struct {
 	recorded RecordedLimits
-	// lastRead has the limits that searches have read for each group, in the newest version that any has read.
+	// lastRead has, for each group, the limits that searches have used in their requests for permits. It keeps
+	// only those of the newest version of the cluster state in which a search has made such a request.
 	lastRead map[string]result.LimitChange
 }
 
@@ -69,7 +71,8 @@ func publishesNoLimit(e *history.Event) bool {
 }
 
 // Limit returns the limits that are in force for a group in the state that a process has published. They are
-// unknown if it has published none.
+// unknown if the process has published no state, or if they were not recorded and no search has read them in that
+// state.
 func (t *Tracker) Limit(p *Process, group string) (limit result.GroupLimit, known bool) {
 	if !p.Published || p.unlimited || group == cluster.DefaultGroupID {
 		return result.GroupLimit{Group: group}, p.Published

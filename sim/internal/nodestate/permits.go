@@ -22,7 +22,7 @@ type Permit struct {
 	Freed bool // The permit was released, or its owner has reclaimed it.
 }
 
-// isUnused reports whether the owner counts a shared permit that no running search has.
+// isUnused reports whether no running search uses this shared permit, although its owner still counts it.
 func (p *Permit) isUnused() bool { return p.Outlived || p.Late }
 
 // BucketID identifies a bucket.
@@ -37,7 +37,7 @@ func (p *Process) Bucket(hash uint64) BucketID { return BucketID{p, hash} }
 // SharedBucket returns the ID of a shared bucket.
 func SharedBucket(hash uint64) BucketID { return BucketID{Hash: hash} }
 
-// Bucket is a bucket that has permits. Callers must not change it.
+// Bucket is a bucket in which at least one permit is held. Callers must not change it.
 type Bucket struct {
 	BucketID
 	Group   string
@@ -48,8 +48,8 @@ type Bucket struct {
 	place    *list.Element // in siblings.all
 }
 
-// groupBuckets has the buckets of a group on one process, or its shared buckets. A per-user limit can have
-// thousands, which come and go with their permits.
+// groupBuckets has a group's local buckets on one process, or the group's shared buckets. With a per-user limit
+// there can be thousands, and each exists only while it has permits, so they are in a linked list.
 type groupBuckets struct {
 	all     list.List // of *Bucket, the oldest first
 	changed Moment
@@ -69,7 +69,7 @@ type permits struct {
 	waiting map[requester]bool // These searches wait for the response to a request for a shared permit.
 
 	now     Moment
-	changed []BucketID // by the current event
+	changed []BucketID // the buckets that have gained or lost permits in the current event
 }
 
 func newPermits() permits {
@@ -153,7 +153,8 @@ func (p *permits) granted(owner *Process, e *history.Event) *Permit {
 	return p.add(SharedBucket(e.Bucket), e.Group, &Permit{Search: e.Search, Coordinator: e.Detail, CountedBy: owner, Late: late})
 }
 
-// answered ends a search's wait for a shared permit. If it got no response, the owner may have granted one nevertheless.
+// answered ends a search's wait for a shared permit. If the search got no response, the owner may have granted a
+// permit nevertheless, which is then marked as late.
 func (p *permits) answered(e *history.Event) {
 	delete(p.waiting, requester{e.Node, e.Search})
 	b := p.buckets[SharedBucket(e.Bucket)]
@@ -167,7 +168,8 @@ func (p *permits) answered(e *history.Event) {
 	}
 }
 
-// released frees a search's local permit. A shared one stays until its owner has received the release.
+// released frees a search's local permit. A shared permit is only marked as outlived, because its owner counts it
+// until the release arrives.
 func (p *permits) released(coordinator *Process, e *history.Event) (released *Permit) {
 	isOwn := func(one *Permit) bool { return one.Search == e.Search && one.Coordinator == e.Node }
 	if b := p.buckets[coordinator.Bucket(e.Bucket)]; b != nil {

@@ -18,7 +18,8 @@ type Tracker struct {
 	permits           permits
 }
 
-// Moment counts the events that a [Tracker] has observed. A view compares moments to mark what a row has changed.
+// Moment is a point in the sequence of events, given as the number of events that a [Tracker] has observed. A page
+// compares moments to highlight the values that a row has changed.
 type Moment int
 
 type processID struct {
@@ -31,7 +32,7 @@ type Process struct {
 	Node      string
 	Down      bool   // The process has ended, or has yet to start.
 	Published bool   // The process is running, and has published a cluster state.
-	Version   uint64 // of that state
+	Version   uint64 // version of the published state
 	Changed   Moment // when one of the fields above last changed
 
 	unlimited bool                 // No limit is in force in the published state.
@@ -42,7 +43,7 @@ type Process struct {
 type Counters struct {
 	Exist     bool
 	Throttled int // total_throttled
-	// OfOtherGroups is the part of Throttled that counts the searches of other groups, by a known bug.
+	// OfOtherGroups is the part of Throttled that is due to other groups' searches, which a known bug counts here.
 	OfOtherGroups int
 	// ExistChanged and ThrottledChanged say when those fields last changed.
 	ExistChanged, ThrottledChanged Moment
@@ -50,8 +51,9 @@ type Counters struct {
 
 // Effect says what an event has changed.
 type Effect struct {
-	// Posthumous is set for a named step of a process that has ended. Its goroutines report steps while they
-	// exit, but a killed process would do nothing, so the tracker ignores the event.
+	// Posthumous is set if the event comes from a process that has already crashed or stopped. The goroutines of a
+	// simulated process still reach named steps while they exit. A killed process would do nothing, so the tracker
+	// ignores such an event.
 	Posthumous bool
 	// Permit is the permit that was acquired, granted, released or freed, or nil.
 	Permit *Permit
@@ -87,7 +89,8 @@ func (t *Tracker) Process(node string) *Process {
 	return p
 }
 
-// Namesake returns a running process that has the same name as the process of a node's last event, or nil.
+// Namesake returns a second running process with a node's name, besides the process that has reported the node's
+// last event. It returns nil if there is none, which is the normal case.
 func (t *Tracker) Namesake(node string) *Process {
 	if other := t.displaced[node]; other != nil && !other.Down && other != t.latest[node] {
 		return other
@@ -139,7 +142,8 @@ func (t *Tracker) start(e *history.Event) *Process {
 	return p
 }
 
-// reach applies a named step of a running process, and returns the permit that it concerns, or nil.
+// reach applies an event in which a running process has reached a named step in its code. It returns the permit
+// that the event concerns, or nil.
 func (t *Tracker) reach(p *Process, e *history.Event) *Permit {
 	switch probe.Step(e.Kind) {
 	case probe.ApplierPublished:

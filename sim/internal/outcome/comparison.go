@@ -8,9 +8,11 @@ import (
 )
 
 const (
-	// Absent is the cell of a value that does not exist, such as the latency if no search was served.
+	// Absent is the text of a table's cell for a value that does not exist, such as the latency if no search was
+	// served.
 	Absent = "-"
-	// Unknown is the cell of a value that the release which stored a result did not keep.
+	// Unknown is the text of a table's cell for a value that is missing because an earlier release, which did not
+	// record it, has stored the result.
 	Unknown = "unknown"
 )
 
@@ -21,7 +23,8 @@ const SlowestError = "slowest_error"
 type Row struct {
 	Name  string // as in [result.Result.Unknown]
 	Label string
-	// Of formats the value for some searches of one or more runs. Counts are summed, and times give a range.
+	// Of formats the row's value for the searches of one or more runs. It sums counts over the runs, and shows
+	// times as a range.
 	Of func(runs ...result.Searches) string
 }
 
@@ -60,7 +63,8 @@ func Compared(formatTime func(ms float64) string) (rows []Row) {
 	}})
 }
 
-// Cell returns the row's value for the searches that of selects from each run, or [Unknown] if any run lacks it.
+// Cell returns the row's value for some runs. The function of selects the searches of a run, such as those of one
+// load. Cell returns [Unknown] if any of the runs has not recorded the value.
 func (row Row) Cell(of func(*result.Result) result.Searches, runs ...*result.Result) string {
 	var each []result.Searches
 	for _, r := range runs {
@@ -72,7 +76,7 @@ func (row Row) Cell(of func(*result.Result) result.Searches, runs ...*result.Res
 	return row.Of(each...)
 }
 
-// IsBlank reports whether a cell says that nothing of its kind happened.
+// IsBlank reports whether a cell is "0", "0%" or [Absent], and so has nothing to show.
 func IsBlank(cell string) bool { return cell == "0" || cell == "0%" || cell == Absent }
 
 // ThrottledPercent formats the throttled percentage of the searches of some runs.

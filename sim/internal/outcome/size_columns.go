@@ -7,7 +7,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// SizeColumn is a column in the table of wlmsim size. The terminal and the page show the same ones.
+// SizeColumn is a column in the table of wlmsim size. The terminal and the page show the same columns.
 type SizeColumn struct {
 	Label string
 	Cells []string // one for each [result.Line]
@@ -19,9 +19,9 @@ type SizeColumn struct {
 // refers to it.
 const visibleShare = 0.0005
 
-// SizeColumns returns the columns for the named load, group or user. The first is the throttled percentage,
-// and p95 is always among them. Most other metrics appear only if a goal refers to them, or if they reveal
-// lost searches.
+// SizeColumns returns the columns for the named load, group or user. The first is the throttled percentage, and
+// p95 is always among them. Most other metrics appear only if a goal refers to them, or if they count lost
+// searches and exceed [visibleShare] in some line of the table.
 func SizeColumns(s *result.Sizing, name string) []SizeColumn {
 	m := &Metrics
 	wanted := func(metric string) bool {

@@ -14,13 +14,13 @@ import (
 // agenda holds the scenario's steps that have not started yet. It identifies a step by its index in
 // the file's list of steps.
 type agenda struct {
-	// The heap timed holds the indices of the steps whose start time is known, earliest first. A
-	// repeated step has one entry for each repetition.
+	// timed holds the indices of the steps whose start time is known, earliest first. A repeated step has one
+	// entry for each repetition.
 	timed minheap.Heap[int]
-	// The map after holds the indices of the steps that are written with "after: ID", by that ID. They
-	// move to the heap when the step with that ID ends.
+	// after maps an ID to the indices of the steps that are written with "after: ID". They move to timed when the
+	// step with that ID ends.
 	after map[string][]int
-	// The field end is the time at which the last load or the last step scheduled so far will end.
+	// end is the time at which the last load or the last step scheduled so far will end.
 	end time.Duration
 	// started counts, by index, the repetitions of each step that have started without an error.
 	started []int
@@ -44,7 +44,7 @@ func (p *Player) planSteps() {
 		}
 	}
 
-	// Track the end of each step that another step waits for.
+	// Track the end of each step that another step waits for with "after".
 	p.awaited.over = make(chan string, len(a.after))
 	p.awaited.left = map[string]int{}
 	for i := range p.script.file.Steps {
@@ -113,13 +113,13 @@ func (a *agenda) add(number int, s *scenario.Step, begin time.Duration) {
 // awaited detects the end of each step that another step waits for with "after: ID". The zero value
 // tracks no steps.
 type awaited struct {
-	// The channel over receives the id of each awaited step when that step ends. Its buffer holds all
-	// the ids, so a send never blocks.
+	// over receives the id of each awaited step when that step ends. Its buffer holds all the ids, so a send never
+	// blocks.
 	over chan string
 
 	mu sync.Mutex
-	// The map left counts, by step id, what must still finish before the step has ended: requests
-	// without a response, active faults, and repetitions of a fault that have yet to start.
+	// left counts, by step id, what must still finish before the step has ended: requests without a response,
+	// active faults, and repetitions of a fault that have yet to start.
 	left map[string]int
 }
 

@@ -31,7 +31,7 @@ func (o occasion) String() string {
 // evaluation is the result of evaluating an expectation once.
 type evaluation struct {
 	check.Result
-	unmet    []*scenario.Program // the conditions that kept it from passing
+	unmet    []*scenario.Program // the parts of the expression that kept it from passing
 	symptoms []string            // the parts of its [check.Result.Symptom]
 }
 

@@ -9,7 +9,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// latenciesReadBy returns the latencies that some of the expressions need.
+// latenciesReadBy returns which latency metrics of a load any of the expressions reads, so that the others need
+// not be computed.
 func latenciesReadBy(programs []*scenario.Program) load.Latencies {
 	return load.Latencies{Served: reads(programs, "latency"), All: reads(programs, "latency_all")}
 }

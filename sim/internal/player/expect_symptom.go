@@ -13,7 +13,7 @@ import (
 // symptomSeparator stands between the parts of a [check.Result.Symptom].
 const symptomSeparator = ", "
 
-// noResponseSymptom stands for status 0, and for the searches of a load whose client gave up.
+// noResponseSymptom is the symptom of a request with status 0, and of a load's searches whose client gave up.
 const noResponseSymptom = "no response"
 
 // A search that is not served gets a 429, gets an error, or is given up by its client. For each of the three
@@ -49,7 +49,8 @@ func sortedSet(texts []string) []string {
 	return slices.Compact(texts)
 }
 
-// failedStatuses names each status other than 200 among the fields of a response, and of its items.
+// failedStatuses returns a symptom, such as "status 503", if the response with the given fields has a status other
+// than 200. For a multi-search, it adds the symptoms of the items.
 func failedStatuses(fields map[string]any) (statuses []string) {
 	switch status, ok := fields["status"].(int); {
 	case ok && status == 0:

@@ -15,7 +15,9 @@ import (
 // which wait for it with "after" keep their times. The history, the timeline and the invariants know nothing of
 // it.
 type skippedFaults struct {
-	injections atomic.Int64 // faults that the backend has reported, with or without an end
+	// injections counts the faults that the backend has reported as started. A step has injected something if this
+	// count has risen during its start.
+	injections atomic.Int64
 	pending    InForce[Fault]
 	// injected maps the *scenario.Action of a lasting fault to a bool, which is true if any of its repetitions has
 	// injected anything. A step has no entry until its time has come.
@@ -70,7 +72,8 @@ func (p *Player) endSkipped(one *Fault) {
 	}
 }
 
-// hasInjected reports whether a lasting fault of a drawn file has injected anything.
+// hasInjected reports whether a step with a lasting fault has injected anything so far. That is only recorded in a
+// drawn file (see [Script.AllowCollisions]), so it returns false in any other.
 func (p *Player) hasInjected(a *scenario.Action) bool {
 	injected, due := p.skipped.injected.Load(a)
 	return due && injected.(bool)

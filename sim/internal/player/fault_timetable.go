@@ -23,7 +23,7 @@ type timetable struct {
 type instant struct {
 	unstarted []*scenario.Action // faults
 	started   chan struct{}      // started is closed when unstarted becomes empty.
-	endedIDs  []string           // what the "end" steps name
+	endedIDs  []string           // the IDs that the "end" steps name
 }
 
 // plan adds one repetition of a step. It ignores a step that neither starts nor ends a fault.

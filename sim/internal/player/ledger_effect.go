@@ -17,7 +17,8 @@ import (
 type Effect struct {
 	hit      atomic.Bool
 	expected atomic.Bool // This is set if the request failed and the step's own "expect" checks for that.
-	// lackedCPU is set if a group could not be created with the default resource limits.
+	// lackedCPU is set if a put_group step without resource limits has failed because the other groups leave too
+	// little CPU for the default limit.
 	lackedCPU atomic.Bool
 
 	mu sync.Mutex

@@ -50,7 +50,8 @@ func (e *Effect) include(other *Effect) {
 	}
 }
 
-// includeMet adds the limits that one search has met to those of another.
+// includeMet adds the groups and limits that applied to the search with the id from to those of the search with
+// the id to.
 func (l *Ledger) includeMet(to, from string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

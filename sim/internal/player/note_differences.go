@@ -10,7 +10,7 @@ import (
 // differences collects the notes about the differences from OpenSearch that a run has met.
 type differences struct {
 	mu       sync.Mutex
-	messages []string // They are sorted and distinct.
+	messages []string // The messages are sorted and distinct.
 
 	// These are sets of [partitionedLink]. lossyLinks has the links that have lost a request, and deadLinks those
 	// whose sender has declared the receiver dead. A link that is only in lossyLinks causes [shortPartitionNote].

@@ -44,7 +44,7 @@ func (f failures) describe(total int, what string) string {
 type evaluations struct {
 	total  int
 	failed failures
-	worst  evaluation // Of several failures, this is the earliest.
+	worst  evaluation // This has the worst verdict. Of several failures, it is the earliest.
 
 	// symptoms has the symptoms of all failed repetitions. With only those of worst, an early 429 would hide a
 	// later 503.
@@ -108,7 +108,8 @@ func (r *repetitions) add(sent time.Duration, answer any, e *expected) {
 	}
 }
 
-// asksForFailure reports whether an expectation tests a response's failure and holds, as "expect: 429" does.
+// asksForFailure reports whether one of the step's expectations checks for the failure that this response has, and
+// is true. An example is "expect: 429" for a throttled search.
 func (e *expected) asksForFailure(response map[string]any) bool {
 	return e != nil && slices.ContainsFunc(e.programs, func(program *scenario.Program) bool {
 		holds, err := program.Holds(response)

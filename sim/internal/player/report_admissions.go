@@ -20,20 +20,17 @@ import (
 // while they admit a search. Groups are stored by ID, and get their names in the report.
 type admissions struct {
 	mu sync.Mutex
-	// The map open holds what is known so far about each request in flight, by request ID. A
-	// multi-search has one entry in the slice for each of its searches.
+	// open holds what is known so far about each request in flight, by request ID. A multi-search has one entry in
+	// the slice for each of its searches.
 	open map[string][]admission
-	// The map met lists the groups and limits that applied to finished searches. Its key is the name
-	// of a load or, when schedules are explored, the id of a search.
+	// met lists the groups and limits that applied to finished searches. Its key is the name of a load or, when
+	// schedules are explored, the id of a search.
 	met map[string][]result.Met
-	// The set nodes contains the pair {load name, node name} once that node has coordinated a search
-	// of that load.
+	// nodes contains the pair {load name, node name} once that node has coordinated a search of that load.
 	nodes map[[2]string]bool
-	// The set joined contains a node and a workload group once that node has assigned any search to
-	// that group.
+	// joined contains a node and a workload group once that node has assigned any search to that group.
 	joined map[nodeAndGroup]bool
-	// The map groups holds the latest definition of each workload group by name, or nil if the group
-	// was deleted.
+	// groups holds the latest definition of each workload group by name, or nil if the group was deleted.
 	groups map[string]*cluster.Group
 }
 

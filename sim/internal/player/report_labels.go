@@ -15,14 +15,16 @@ import (
 const (
 	// namedChanges is how many changes the label of a period names before it says "N more changes".
 	namedChanges = 3
-	// longMention is the length above which a brief label does not repeat the text of a change.
+	// longMention is the length above which a change's text is abbreviated when a later label repeats it; see
+	// [labeler.next].
 	longMention = 20
 )
 
-// labeler writes the labels of a timeline's periods, in their order.
+// labeler writes the labels of a timeline's periods. It must be asked for them in order, because a label can
+// abbreviate what an earlier one has said.
 type labeler struct {
 	file    *scenario.File
-	changes []change // They are sorted by start time.
+	changes []change // The changes are sorted by start time.
 	named   []string // named has the text of each change that a label has mentioned so far.
 	// stoppedAt is when the run was stopped, or forever. A label omits the rates that a ramp would have reached
 	// later.

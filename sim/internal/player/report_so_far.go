@@ -40,8 +40,9 @@ func (p *Player) ReportSoFar(r *result.Result, now time.Duration, why string) []
 	return checks
 }
 
-// stepChecksSoFar is [Player.StepChecks] for a run that is stopped. The expectation of a repeated step has
-// passed only once all repetitions have.
+// stepChecksSoFar is like [Player.StepChecks], for a run that was stopped early. An expectation that has not been
+// evaluated yet is "not checked", with why as its message. So is the expectation of a repeated step if it has
+// passed so far, but some repetitions are still to come.
 func (p *Player) stepChecksSoFar(why string) []check.Result {
 	f := p.script.file
 	p.verdicts.mu.Lock()

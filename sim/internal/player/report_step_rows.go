@@ -63,7 +63,8 @@ func (p *Player) StepRows(r *result.Result) []result.StepRow {
 	return p.StepLog.Rows(ending)
 }
 
-// rowText describes a step in the file's words, with the keys that tell it from similar steps.
+// rowText describes a step for its row in the table of steps, such as `search "a" as alice via c1`. It includes
+// the keys that distinguish the step from similar ones.
 func (p *Player) rowText(a *scenario.Action) string {
 	words := []string{changeText(a)}
 	addIf := func(set bool, format string, args ...any) {
@@ -119,7 +120,8 @@ func actionText(a *scenario.Action) string {
 	return a.Name() + " " + safetext.Name(name)
 }
 
-// subjectOf returns the value of an action's key if that is a name which the user has chosen, or else "".
+// subjectOf returns the name that a step is about, such as "web" for "put_group: web". It returns "" unless that
+// is a name which the user has chosen.
 func subjectOf(a *scenario.Action) string {
 	switch {
 	case a.Search != nil, a.OpenPit != nil, a.GetGroups != nil:

@@ -11,8 +11,8 @@ import (
 type answers struct {
 	mu sync.Mutex
 	of map[string]any
-	// The map awaited has a channel for each step id whose response a goroutine is waiting for. The
-	// channel is closed when the response is stored.
+	// awaited has a channel for each step id whose response a goroutine is waiting for. The channel is closed when
+	// the response is stored.
 	awaited map[string]chan struct{}
 }
 
@@ -78,6 +78,6 @@ func (p *Player) Resume(from *Player) {
 	if p.IDs == nil {
 		p.IDs = &IDs{}
 	}
-	p.IDs.copyFrom(from.IDs) // The pointer must stay, since p.builder and p.pending share it.
+	p.IDs.copyFrom(from.IDs) // Copy in place, since p.builder and p.pending share this pointer.
 	p.answers.of = from.answers.all()
 }

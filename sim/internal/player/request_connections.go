@@ -83,7 +83,8 @@ func (c *connection) receive(serve func() scenario.Answer) (answer scenario.Answ
 	return none, true
 }
 
-// activity describes the requests in flight, with times that count from zero.
+// activity describes the steps' requests that are in flight. Its times are relative to the argument zero, which is
+// time 0 of the file.
 func (s *connections) activity(zero time.Time) (all load.Activity) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

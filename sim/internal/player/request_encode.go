@@ -20,8 +20,8 @@ const (
 
 type object = map[string]any
 
-// messageOf builds the HTTP request for a step. It handles neither "search" and "end" steps, nor those
-// of [Player.sendWrite].
+// messageOf builds the HTTP request for a step. It does not handle "search" and "end" steps, nor the steps that
+// change a group or a rule; see [Player.sendWrite] for those.
 func (p *Player) messageOf(a *scenario.Action) load.Message {
 	switch {
 	case a.OpenPit != nil: // By default, the point in time is opened even if some shards are unavailable.

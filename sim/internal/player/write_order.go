@@ -51,7 +51,7 @@ const unseen = math.MaxUint64
 // returnedWrite is a write whose request has returned, and which a leader may have applied or found invalid.
 type returnedWrite struct {
 	step    *scenario.Action
-	number  int // see [write]
+	number  int // position among all writes, in the order of their steps
 	receipt Receipt
 	// builtFrom is the version of the cluster state from which the request copied values, or unseen if it copied
 	// none; see [writeRequest.copiesState].
@@ -134,7 +134,8 @@ func (o *writeOrder) overtaken() (steps []*scenario.Action) {
 	return steps
 }
 
-// placedWrite is a write with its place among the versions of the cluster state.
+// placedWrite is a write together with the versions of the cluster state before and after it. Comparing those of
+// two writes shows which took effect first.
 type placedWrite struct {
 	step    *scenario.Action
 	invalid bool

@@ -27,13 +27,15 @@ type write struct {
 	recreates bool
 
 	// The mutex of [pendingWrites] guards the following fields.
-	sent       *writeRequest // nil while the write waits
+	sent       *writeRequest // the write's latest request, or nil while the write waits to send one
 	waited     bool
-	overlapped bool // It was in flight together with another undecided write to its target.
-	abandoned  bool // It has returned with an unknown outcome.
+	overlapped bool // The write was in flight together with another undecided write to its target.
+	abandoned  bool // The write has returned with an unknown outcome.
 }
 
-// pendingWrites holds the undecided writes, and decides when each may be sent. It is safe for concurrent use.
+// pendingWrites holds the writes whose outcome is not known yet (see [write]), and decides when each may be sent.
+// Its purpose is that steps on one group or rule take effect in the file's order, although a step does not
+// normally wait for the previous step's response. It is safe for concurrent use.
 type pendingWrites struct {
 	file    *scenario.File
 	ids     *IDs
@@ -47,7 +49,7 @@ type pendingWrites struct {
 	revision int
 }
 
-// add registers a step that begins now.
+// add registers a step that changes a group or a rule and begins now, and returns its write.
 func (p *pendingWrites) add(a *scenario.Action) *write {
 	t := targetOf(a)
 	p.mu.Lock()
@@ -71,7 +73,7 @@ func (p *pendingWrites) beforeLocked(w *write, t target) []*write {
 	return list[:end]
 }
 
-// removeLocked removes the writes to a target that have been decided.
+// removeLocked forgets those writes to the target t for which decided returns true.
 func (p *pendingWrites) removeLocked(t target, decided func(*write) bool) {
 	before := len(p.byTarget[t])
 	p.byTarget[t] = slices.DeleteFunc(p.byTarget[t], decided)
@@ -81,7 +83,7 @@ func (p *pendingWrites) removeLocked(t target, decided func(*write) bool) {
 	}
 }
 
-// reopen records that w's request got an error, and that another will follow.
+// reopen records that w's request got an error, and that w will be sent again in another [groupForm].
 func (p *pendingWrites) reopen(w *write) {
 	t := targetOf(w.step)
 	p.mu.Lock()
@@ -109,7 +111,7 @@ func (p *pendingWrites) finish(w *write, outcome writeOutcome) {
 	})
 }
 
-// counts returns the fields revision and sentLate.
+// counts returns the fields revision and sentLate, which it reads under the lock.
 func (p *pendingWrites) counts() (revision, sentLate int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -120,8 +122,9 @@ func (p *pendingWrites) counts() (revision, sentLate int) {
 // correction is the form that [groupEncoder.correctionOf] has chosen after w's previous request, or noForm for the
 // first request.
 func (p *pendingWrites) tryToSend(w *write, backend Backend, n Node, correction groupForm) *writeRequest {
-	// Reading the state can take an HTTP request, so it happens outside the lock. A write that returns
-	// meanwhile would be neither in that state nor among the undecided ones, so the state is then read again.
+	// Reading the state can take an HTTP request, so it happens outside the lock. If another write is committed
+	// and returns after that read, it is missing both from the state and from the undecided writes. So if the
+	// revision has changed meanwhile, read the state again.
 	for {
 		revision, _ := p.counts()
 		state, cutoff := n.State(), stuckBefore(backend)
@@ -148,7 +151,8 @@ func stuckBefore(backend Backend) time.Time {
 	return time.Now().Add(-patience)
 }
 
-// worthWaitingFor reports whether w's outcome can still be expected; see [stuckBefore].
+// worthWaitingFor reports whether later writes should still wait for w. They should not if w has returned with an
+// unknown outcome, or if it is stuck, which means that it began before cutoff; see [stuckBefore].
 func (w *write) worthWaitingFor(cutoff time.Time) bool { return !w.abandoned && w.began.After(cutoff) }
 
 func (p *pendingWrites) tryToSendLocked(
@@ -191,7 +195,8 @@ func (p *pendingWrites) undecidedLocked(w *write, t target, state *cluster.State
 	return p.beforeLocked(w, t)
 }
 
-// usualCommitTime is ample for a commit in a healthy cluster.
+// usualCommitTime is more than a healthy cluster needs to commit a write. It bounds how long a later write waits
+// merely to avoid being sent twice; see [write.holdsBack].
 const usualCommitTime = 250 * time.Millisecond
 
 // holdsBack reports whether a later write to the same target, with the request r, must wait for w.
@@ -261,7 +266,8 @@ func (p *pendingWrites) obstacleToRuleLocked(w *write, state *cluster.State) str
 	return ""
 }
 
-// sameWrite reports whether two steps on one target say the same, so that their order does not matter.
+// sameWrite reports whether two steps on the same group or rule make the same change, so that their order does not
+// matter.
 func sameWrite(a, b *scenario.Action) bool {
 	switch {
 	case a == b:

@@ -71,7 +71,7 @@ func (l *Log) senderLocked(name string) *step {
 	return l.bySearch[searchname.Request(name)]
 }
 
-// holderLocked returns what a row calls a search that holds a permit.
+// holderLocked returns how a row refers to the named search as the holder of a permit, such as `search "a"`.
 func (l *Log) holderLocked(name string) string {
 	if s := l.senderLocked(name); s != nil {
 		return "search " + strconv.Quote(s.action.Search.ID)

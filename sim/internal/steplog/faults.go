@@ -22,13 +22,13 @@ type Injection struct {
 	lifted    bool // The scenario gave the fault no end, so the run is ending it.
 }
 
-// faults sums the injections of one step.
+// faults sums up the faults that one step has injected, over all its repetitions and nodes.
 type faults struct {
 	targets    []string // nodes on which a fault was injected
 	active     int
 	last       faultEnd
 	cutShort   []faultEnd // for each node, the first injection that a crash or a release ended
-	leftOut    []string   // nodes that were down when a hold began
+	leftOut    []string   // nodes that a hold has skipped, because they were down when it began
 	incomplete string     // the first reason why the step did less than it says, or ""
 }
 
@@ -86,7 +86,8 @@ func (l *Log) FaultEnded(one *Injection) {
 	})
 }
 
-// Released records that all holds of a named step on a node have ended, whichever steps injected them.
+// Released records that a node no longer holds any goroutine at the named point step in its code. That ends all
+// holds there, whichever steps of the scenario injected them.
 func (l *Log) Released(node string, step probe.Step) {
 	l.update(func() {
 		l.cutShortLocked("released", func(f history.Fault) bool { return f == history.FaultKind(step).On(node) })
@@ -120,7 +121,8 @@ func (l *Log) endLocked(one *Injection, cause string) {
 	}
 }
 
-// describe says when the last fault ended, which nodes had none, and which faults ended early.
+// describe returns the result in a fault's row, such as "until 5s". It says when the step's last fault ended,
+// which nodes the step skipped, and which faults ended early.
 func (f *faults) describe(repeated, unfinished bool) string {
 	text := join("until "+scenariotime.Format(f.last.at), f.last.cause)
 	switch {

@@ -13,10 +13,10 @@ import (
 // maxNames is how many holders, nodes or groups a row names before it says "and N more".
 const maxNames = 3
 
-// holders says which searches had filled the bucket in which another search got no permit.
+// holders finds out which searches held a bucket's permits when another search got none.
 type holders struct {
 	nodes  *nodestate.Tracker
-	nameOf func(search string) string // nameOf returns what a row calls a search.
+	nameOf func(search string) string // nameOf returns how a row refers to a search.
 	// waiting has the requests for a shared permit that have no response yet. Each collects the permits
 	// that its bucket has had since it was sent.
 	waiting map[sharedRequest][]seenPermit
@@ -62,8 +62,9 @@ func (h *holders) requested(e *history.Event) {
 	h.waiting[sharedRequest{e.Search, e.Bucket}] = sightingsOf(h.nodes.Permits(nodestate.SharedBucket(e.Bucket)))
 }
 
-// answered ends a request for a shared permit, and returns the permits that may have filled its bucket.
-// If enough of them were held from the request to the response, it returns only those.
+// answered is called when a request for a shared permit gets its response. It returns the permits that may have
+// filled the bucket when the owner handled the request. If the permits that were held for the whole time from
+// request to response reach the limit, it returns only those.
 func (h *holders) answered(e *history.Event) []seenPermit {
 	request := sharedRequest{e.Search, e.Bucket}
 	seen := h.waiting[request]

@@ -14,21 +14,22 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/nodestate"
 )
 
-// lag is the time between a node's publishing a cluster state and its having notified the listeners.
+// lag is a registration lag: the time from when a node publishes a cluster state until it has notified its
+// listeners. During a lag, searches can see a new group whose counters do not exist yet.
 type lag struct {
 	node        string
 	version     uint64
 	from, until moment
 	ending      string   // what the node did at the end; "" while the lag lasts
-	newGroups   []string // IDs of the groups that had no counters when the first search met it
-	searched    bool     // The node has admitted or throttled a search in it.
-	stepsBefore int      // steps that had started before it
+	newGroups   []string // IDs of the groups that had no counters at the lag's first search
+	searched    bool     // The node has begun or counted a search during the lag.
+	stepsBefore int      // number of steps that had started before the lag
 	count       int      // how many lags are shown as this one; see [lags.end]
 
 	created map[string]time.Duration // when each of newGroups got its counters, if it did
 }
 
-// lags finds the registration lags that a search has met.
+// lags collects the registration lags during which a node has handled a search. The table omits all others.
 type lags struct {
 	open   map[string]*lag // by node
 	latest map[string]*lag // each node's last entry of shown
@@ -51,7 +52,8 @@ func (l *lags) countersChanged(e *history.Event, at time.Duration) {
 	}
 }
 
-// sawSearch notes which groups of the published state have no counters, if this is the first search of a lag.
+// sawSearch records that a node has handled a search. If that is the first search in the node's current lag, it
+// also records which groups of the published state have no counters.
 func (l *lags) sawSearch(p *nodestate.Process, published *cluster.State) {
 	current := l.open[p.Node]
 	if current == nil || current.searched {
@@ -84,7 +86,8 @@ func (l *lags) end(node, ending string, now moment, steps int) {
 	l.latest[node].until, l.latest[node].ending = now, ending
 }
 
-// rows returns the rows of both ends of each lag, in no particular order.
+// rows returns a row for the start of each lag and, if the lag is over, a row for its end. They are in no
+// particular order.
 func (l *lags) rows() (rows []row) {
 	for _, one := range slices.AppendSeq(slices.Clone(l.shown), maps.Values(l.open)) {
 		if !one.searched {

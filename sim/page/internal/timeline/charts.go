@@ -15,8 +15,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 )
 
-// Bucket has the values for the chart of a bucket's permits. Each user, role or group has a bucket on each node, and
-// one for a shared limit.
+// Bucket has the values for the chart of a bucket's permits. Depending on the group's "by", a bucket belongs to a
+// user, a role or the whole group. It is either local to one node, or shared by all nodes.
 type Bucket struct {
 	Title  string `json:"title"`
 	Shared bool   `json:"shared,omitempty"`
@@ -58,7 +58,8 @@ type charts struct {
 	byNode map[string]map[string]*groupCharts
 }
 
-// bucketKey identifies a bucket across the restarts of its node, which is "" for a shared one.
+// bucketKey identifies a bucket. Unlike a [nodestate.BucketID], it stays the same when the bucket's node restarts.
+// The field node is "" for a shared bucket.
 type bucketKey struct {
 	node string
 	hash uint64
@@ -67,8 +68,8 @@ type bucketKey struct {
 // groupCharts has a group's buckets on one node, or the group's shared buckets. Their limits change together.
 type groupCharts struct {
 	buckets []*Bucket
-	version uint64          // They have the limits of this version of the cluster state.
-	askers  map[string]bool // the nodes whose searches have requested their permits
+	version uint64          // The buckets' limits are from this version of the cluster state.
+	askers  map[string]bool // the nodes whose searches have requested permits of these buckets
 }
 
 func newCharts(nodes *nodestate.Tracker, uncounted *uncountedPermits) *charts {
@@ -78,8 +79,8 @@ func newCharts(nodes *nodestate.Tracker, uncounted *uncountedPermits) *charts {
 	}
 }
 
-// followPermits records the numbers of permits that event i has changed. changed has the buckets in which a node
-// now counts another number.
+// followPermits records the numbers of permits that event i has changed. changed has the buckets that have gained
+// or lost permits.
 func (cs *charts) followPermits(i int, at time.Duration, changed []nodestate.BucketID) {
 	for _, id := range changed {
 		key := bucketKey{hash: id.Hash}
@@ -111,7 +112,8 @@ func (cs *charts) followUncounted(hash uint64, at time.Duration) {
 	}
 }
 
-// observe reads an event that the tracker has just observed. Its client and its admission may be nil.
+// observe reads an event that the tracker has just observed. c and a are the event's client and admission, and may
+// be nil.
 func (cs *charts) observe(e *history.Event, c *Client, a *narration.Admission) {
 	switch step := probe.Step(e.Kind); {
 	case step == probe.ApplierPublished:

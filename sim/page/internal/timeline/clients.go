@@ -21,14 +21,14 @@ type Client struct {
 	Node  string `json:"node"`
 	User  string `json:"user,omitempty"`
 	Group string `json:"group,omitempty"`
-	// Series names the chart that counts the attempt: its load, "steps" or "sent to ALIAS". It is "" for a nested
-	// search, and for a request that is no search.
+	// Series names the chart that counts the attempt: the name of its load, "steps" or "sent to ALIAS". It is ""
+	// for a nested search, and for a request that is no search.
 	Series string        `json:"series,omitempty"`
 	From   time.Duration `json:"from"`
 	Status int           `json:"status,omitempty"`
 	// Cause is the name of the metric that says why an attempt was throttled, or "" if it was not.
 	Cause string `json:"cause,omitempty"`
-	// LatencyMS is set for a served attempt. That of a load includes [result.LoadDetail.RoundTripMS].
+	// LatencyMS is set for a served attempt. For a load's attempt, it includes [result.LoadDetail.RoundTripMS].
 	LatencyMS float64 `json:"latency_ms,omitempty"`
 	// Acquired and Released are the numbers of the events between which the search holds a permit. Released
 	// is 0 if it still holds it when the history ends.
@@ -40,22 +40,23 @@ type Client struct {
 	place     int    // in [Run.Clients], from 1
 	name      string // "" for a request that is no search
 	nested    bool
-	parent    *Client // of a nested or remote search
+	parent    *Client // the search that has started this nested or remote search
 	previous  *Client // an earlier repetition with the same name
 	principal principal
-	// bucketMate is another user or role that has used the search's bucket before, or nil.
+	// bucketMate is a different user or role that has used the search's bucket before, or nil. Only a known bug
+	// makes them share a bucket.
 	bucketMate *principalName
 	rejection  int // the index of the event in which it was over its limit
 
 	owner     string   // the other node to which it has sent a request for a shared permit
-	toldNodes []string // Its shard requests to these nodes have carried its principal.
-	activity  activity // after the last event that has been put into a row
+	toldNodes []string // the nodes to which its shard requests have carried its user or role name
+	activity  activity // its state after the last event that has been put into a row
 }
 
 // nestedSuffix follows the name of a nested search in a row.
 const nestedSuffix = " (nested search)"
 
-// label returns what a row calls the client.
+// label returns the client's name in a row, such as "web-1 (alice)".
 func (c *Client) label() string {
 	switch {
 	case c.name == "":
@@ -68,7 +69,8 @@ func (c *Client) label() string {
 	return c.name
 }
 
-// observeActivity follows the client's activity. It does nothing if c is nil.
+// observeActivity updates whether the client is busy and holds a permit, after one of its events. It does nothing
+// if c is nil.
 func (c *Client) observeActivity(e *history.Event) {
 	if c == nil {
 		return
@@ -85,8 +87,8 @@ func (c *Client) observeActivity(e *history.Event) {
 	}
 }
 
-// begunSearches has the searches that each process has coordinated so far. A search has no event for its end if that
-// process goes down.
+// begunSearches has the searches that each process has coordinated so far. If a process goes down, its searches
+// have no events for their ends, so this list is needed to end them.
 type begunSearches map[processID][]*Client
 
 type processID struct {
@@ -119,7 +121,8 @@ func (s begunSearches) observe(e *history.Event, c *Client) (killed []int) {
 // principal is who has sent a search.
 type principal struct{ user, role principalName }
 
-// principalName is a user or a role. Its names are "" if the result does not list them.
+// principalName is a user or a role. The fields sent and charged are "" if the result does not list the name
+// behind the hash.
 type principalName struct {
 	hash    string // "" if the search has none
 	sent    string
@@ -182,7 +185,7 @@ func findClients(r *result.Result, events []history.Event, narrator *narration.N
 	return cs
 }
 
-// find returns the client of an event, or nil. permit is the one that the event concerns, or nil.
+// find returns the client of an event, or nil. permit is the permit that the event concerns, or nil.
 func (cs *clients) find(e *history.Event, permit *nodestate.Permit) *Client {
 	switch probe.Step(e.Kind) {
 	case history.RequestSent:
@@ -199,7 +202,7 @@ func (cs *clients) find(e *history.Event, permit *nodestate.Permit) *Client {
 	case history.WriteBegin, history.WriteEnd:
 		return cs.findRequest(e)
 	case probe.ClusterProposed:
-		return nil // Its field Search has the ID of a request.
+		return nil // Here, e.Search is the ID of a write, and not the name of a search.
 	case probe.SharedGrant:
 		cs.grantees[permit] = cs.searches[e.Search]
 	case probe.SharedReturn:
@@ -264,7 +267,8 @@ func remoteOf(r *result.Result, node string) string {
 	return ""
 }
 
-// observe adds to a client what event number i tells of it. a is nil until its coordinator has begun it.
+// observe updates the client c from its event e, which has the index i. a is the search's admission, or nil if the
+// coordinator has not begun the search yet.
 func (cs *clients) observe(c *Client, i int, e *history.Event, a *narration.Admission) {
 	switch probe.Step(e.Kind) {
 	case probe.CoordinatorRead:
@@ -279,7 +283,7 @@ func (cs *clients) observe(c *Client, i int, e *history.Event, a *narration.Admi
 		}
 	case probe.Rejected:
 		c.rejection = i
-		// The 429 of a nested or remote search can become that of the client's search.
+		// Set the cause in the parents too, because a search can fail with the 429 of its nested or remote search.
 		for affected := c; affected != nil && a != nil && a.Throttled(); affected = affected.parent {
 			affected.Cause = a.Cause().Name
 		}

@@ -35,7 +35,8 @@ type commit struct {
 	exact  bool          // If this is false, the commit may have been earlier than that.
 }
 
-// applierLog is what a history has shown so far of one node's cluster states.
+// applierLog has what the events so far say about one node's applier, which is the goroutine that applies cluster
+// states.
 type applierLog struct {
 	proposed, received *history.Event // the latest of each kind, or nil
 	// started is when the node last started. No message is drawn for a state that was committed before that, since
@@ -47,7 +48,9 @@ type applierLog struct {
 	backlog *history.Event
 }
 
-// receivesAtOnce reports whether a leader's applier has received a state at the moment of its commit.
+// receivesAtOnce reports whether a leader's applier has received a state at the moment of its commit. That is in
+// doubt if the applier had only just finished a slow state, because the new state may have been waiting. But it
+// cannot have waited for long if it was itself proposed less than a millisecond ago.
 func (a *applierLog) receivesAtOnce(received *history.Event) bool {
 	justBefore := func(e *history.Event) bool { return e != nil && received.At-e.At < time.Millisecond }
 	return !justBefore(a.backlog) || justBefore(a.proposed) && a.proposed.Version+1 == received.Version
@@ -95,7 +98,8 @@ func (cs *commits) receive(e *history.Event, a *applierLog, leaders map[string]s
 	a.received, a.newest = e, max(a.newest, e.Version)
 }
 
-// deliver adds the message with which a state reaches a node. Of several states that arrive at once, it keeps the newest.
+// deliver adds the message with which a state reaches a node. If several states reach the node at once, it keeps
+// only the message for the newest.
 func (cs *commits) deliver(c commit, received *history.Event) {
 	if last := len(cs.deliveries) - 1; last >= 0 && cs.deliveries[last].To == received.Node && cs.deliveries[last].At == received.At {
 		cs.deliveries = cs.deliveries[:last]
@@ -125,6 +129,6 @@ func shortTime(d time.Duration) string {
 	if d < 999500*time.Microsecond {
 		value, unit = value*1000, " ms"
 	}
-	value, _ = strconv.ParseFloat(strconv.FormatFloat(value, 'e', 2, 64), 64) // It has just written that number.
+	value, _ = strconv.ParseFloat(strconv.FormatFloat(value, 'e', 2, 64), 64) // The output of FormatFloat always parses.
 	return strconv.FormatFloat(value, 'f', -1, 64) + unit
 }

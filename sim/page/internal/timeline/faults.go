@@ -59,8 +59,8 @@ func (o *outages) between(m *Message) bool {
 	})
 }
 
-// faultsOf returns the faults in a history. One that has no end of its own, such as a leave, lasts until its
-// node has stopped or crashed.
+// faultsOf returns the faults in a history. A fault that has no event for its end, such as a leave, lasts until
+// its node has stopped or crashed.
 func faultsOf(events []history.Event) (faults []result.Change) {
 	usedEnds := map[uint64]bool{}
 	for i := range events {

@@ -19,8 +19,8 @@ type Lane struct {
 	Node bool   `json:"node,omitempty"`
 }
 
-// lanes assigns the threads of a schedule to lanes. On a single node, each thread has one. In a cluster, each node
-// has one for its own threads, followed by those of its clients.
+// lanes assigns the threads of a schedule to lanes. On a single node, each thread has its own lane. In a cluster,
+// a node's threads share one lane, which is followed by a lane for each client of that node.
 type lanes struct {
 	all        []Lane
 	nodes      []string

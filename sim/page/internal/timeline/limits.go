@@ -6,7 +6,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// limitChanges says which groups' limits a publication changes, so that its row can show them.
+// limitChanges knows which groups' limits change in each version of the cluster state. The row in which a node
+// publishes that version shows those groups in its panel.
 type limitChanges struct {
 	result   *result.Result
 	byRemote map[string][]result.LimitChange // in the order of their versions
@@ -16,7 +17,9 @@ func newLimitChanges(r *result.Result) limitChanges {
 	l := limitChanges{r, map[string][]result.LimitChange{}}
 	if r.Timeline != nil {
 		for _, c := range r.Timeline.Limits {
-			remote := remoteOf(r, c.Group) // A remote group's name begins like those of its cluster's nodes.
+			// remoteOf also works for a group, because a remote cluster's groups have the same prefix as its
+			// nodes.
+			remote := remoteOf(r, c.Group)
 			l.byRemote[remote] = append(l.byRemote[remote], c)
 		}
 	}

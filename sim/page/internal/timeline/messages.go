@@ -22,12 +22,12 @@ type Message struct {
 	At      time.Duration `json:"at"`                // when it arrived, unless Fate is set
 	Version uint64        `json:"version,omitempty"` // of a cluster state
 	Fate    fate          `json:"fate,omitempty"`
-	Note    string        `json:"note,omitempty"` // stands in place of the time that the message took
-	// CarriesName is set if the message has the name of a user or role, by a known bug.
+	Note    string        `json:"note,omitempty"` // shown instead of the time that the message took
+	// CarriesName is set if a known bug makes the message carry the name of a user or role.
 	CarriesName bool `json:"carries_name,omitempty"`
 }
 
-// fate is set for a message without a time of arrival.
+// fate says why a message has no time of arrival. It is "" for a message that has one.
 type fate string
 
 const (
@@ -56,8 +56,9 @@ func (b *runBuilder) messages() []*Message {
 	return append(m.all, b.commits.deliveries...)
 }
 
-// leaksHeader reports whether the run's check has found names in the header of shard requests. The history has
-// no contents of messages, so that is the only evidence.
+// leaksHeader reports whether the run's checks have found the known bug by which shard requests carry the names of
+// users and roles in a header. The history does not record the contents of messages, so the checks are the only
+// evidence.
 func leaksHeader(r *result.Result) bool {
 	for _, bug := range check.KnownBugs(wlm.Switches{PrincipalCarrier: wlm.CarrierHeader}) {
 		shows := func(c result.Check) bool { return slices.Contains(c.KnownBugs.Items(), bug.Why) }
@@ -83,10 +84,11 @@ type messageMatcher struct {
 // searchMessages is what a matcher knows of one search so far.
 type searchMessages struct {
 	permitBy  string         // what its shared limit applies to, once it has requested a shared permit
-	answered  *history.Event // the end of that request
+	answered  *history.Event // the event that ended the request for a shared permit
 	fannedOut *history.Event
 	abandoned []*Message
-	// misleading has those of abandoned whose arrival could still be taken for that of another message.
+	// misleading has the abandoned messages that may still arrive. The history could record such an arrival as
+	// that of a later message; see [messageMatcher].
 	misleading []*Message
 }
 

@@ -14,7 +14,7 @@ import (
 
 // Row is what one search, client or node did at one moment. Runs and schedules have these fields in common.
 type Row struct {
-	Number uint64 `json:"number"`          // of its first event in a run, or of its step in a schedule
+	Number uint64 `json:"number"`          // number of its first event in a run, or of its step in a schedule
 	Name   string `json:"name,omitempty"`  // who did it
 	Text   string `json:"text"`            // what they did
 	Wrong  bool   `json:"wrong,omitempty"` // The row shows a bug.
@@ -24,7 +24,7 @@ type Row struct {
 	Panel    Panel  `json:"panel,omitzero"`
 }
 
-// activity is the state of a row's thread after the row, which is drawn in its lane.
+// activity is the state of a search, client or thread after a row. The page draws it in that actor's lane.
 type activity struct {
 	Busy  bool `json:"busy,omitempty"`  // A request is in progress, or a cluster state is being applied.
 	Holds bool `json:"holds,omitempty"` // The search holds a permit.

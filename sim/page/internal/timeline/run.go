@@ -29,11 +29,12 @@ type RunRow struct {
 	At time.Duration `json:"at"`
 	// Client is the place in [Run.Clients], from 1, of the search or request that the row is about. It is 0 for none.
 	Client int `json:"client,omitempty"`
-	// Node is set if the row belongs into the lane of that node, instead of the lane of its client.
+	// Node is set if the row is drawn in that node's lane, instead of the lane of its client.
 	Node     string   `json:"node,omitempty"`
 	Interest interest `json:"interest,omitempty"`
 	Version  uint64   `json:"version,omitempty"` // the cluster state that the row publishes
-	// Kills has the places in [Run.Clients] of the searches that end because this row's node goes down.
+	// Kills has the positions in [Run.Clients], from 1, of the searches that end because this row's node goes
+	// down.
 	Kills []int `json:"kills,omitempty"`
 
 	first, last  int // the indexes of its first and last event
@@ -43,7 +44,7 @@ type RunRow struct {
 	groups       []string // the groups that the panel shows for that node
 }
 
-// interest ranks the rows at which a page may open. It opens at the first row of the highest rank.
+// interest says how interesting a row is. A run's page opens near the first row with the highest interest.
 type interest int
 
 const (
@@ -91,8 +92,8 @@ func OfRun(r *result.Result, events []history.Event) *Run {
 	return timeline
 }
 
-// shiftToFileClock counts the times of events from time 0 of the file. It drops their nanoseconds, which no page
-// displays: as random digits, they compress badly.
+// shiftToFileClock makes the times of events relative to time 0 of the file. It also truncates them to
+// microseconds, because no page shows nanoseconds, and their random digits would compress badly.
 func shiftToFileClock(events []history.Event, r *result.Result) {
 	var origin time.Duration
 	if r.Timeline != nil {
@@ -104,7 +105,8 @@ func shiftToFileClock(events []history.Event, r *result.Result) {
 	}
 }
 
-// rows puts the consecutive events that one search, client or node has at one instant into one row.
+// rows groups the events into rows. Consecutive events share a row if they are of the same search, client or node,
+// and happen at the same instant.
 func (b *runBuilder) rows() (rows []*RunRow) {
 	var row *RunRow
 	var earlier versionSpan // the versions that the current row's node has published in that row
@@ -118,7 +120,8 @@ func (b *runBuilder) rows() (rows []*RunRow) {
 		killed := begun.observe(e, c)
 		said := b.clause(i)
 		actor := b.actorOf(i)
-		// In a live run, a detail such as the counting of a 429 comes some microseconds after its row.
+		// An event without words also joins a row that began less than a millisecond ago. In a live run, a detail
+		// such as the counting of a 429 comes some microseconds after the event that it belongs to.
 		simultaneous := row != nil && (row.At == e.At || said.words == "" && !b.lasts(row.first, i))
 		continues := simultaneous && row.actor() == actor && !b.beginsRow(i, row)
 		if !continues && said.words == "" {
@@ -152,7 +155,8 @@ func (b *runBuilder) rows() (rows []*RunRow) {
 	return rows
 }
 
-// actor identifies who acts in a row. With both fields set, a node does something about a search.
+// actor identifies who acts in a row. If both fields are set, the node acts on that client's search, as when a
+// bucket's owner frees the search's permit.
 type actor struct {
 	client int
 	node   string
@@ -177,9 +181,9 @@ func (b *runBuilder) beginsRow(i int, before *RunRow) bool {
 	e, first := &b.events[i], &b.events[before.first]
 	switch kind := probe.Step(e.Kind); {
 	case e.Node == "" || isFault(e) || isFault(first):
-		return true // These clauses are whole sentences.
+		return true // Their words are whole sentences, and cannot be joined with other clauses.
 	case kind == probe.MapWriteBegin:
-		return true // It has words only if the change takes time.
+		return true // This event has words only if the change of the counters takes time.
 	case kind == probe.ApplierPublished:
 		// A publication joins a row only if that row has nothing but publications. A row describes only its newest
 		// publication, so it would otherwise hide the one that has caused a change of counters.

@@ -33,8 +33,8 @@ type sharedHold struct {
 	ended    int // The search releases the permit, or its coordinator goes down.
 }
 
-// uncountedFrom returns the index of the event from which the search runs with an uncounted permit. A grant can still
-// be on its way when its owner crashes.
+// uncountedFrom returns the index of the event from which the search runs with an uncounted permit. That is the
+// later of two events, because an owner can crash while its grant is still on the way to the coordinator.
 func (h *sharedHold) uncountedFrom() int { return max(h.acquired, h.dropped) }
 
 // outlivesGrant reports whether the search was still running after its owner had stopped counting the permit.
@@ -44,15 +44,15 @@ func (h *sharedHold) outlivesGrant(events []history.Event) bool {
 		return false
 	case events[h.dropped].Kind != string(probe.SharedReturn): // The owner has gone down.
 		return true
-	// Count the permit only if it was dropped before the search had its results. After that, an owner that
-	// reclaims the permit cannot be told from one that handles the search's own release.
+	// Return true only if the owner dropped the permit before the search had its results. After that, an owner
+	// that reclaims the permit cannot be told from one that handles the search's own release.
 	case h.merged > 0:
 		return h.merged > h.dropped
 	}
 	// The search has no results, so it has failed or was cancelled. Such a search sends its release before it
-	// reports the event Released, so the owner may only have handled an ordinary release. Count the permit only if
-	// the search went on for a millisecond or more. An owner that is also the coordinator always frees the permit
-	// before that event, so it never counts.
+	// reports the event Released, so the owner may only have handled an ordinary release. Return true only if the
+	// search went on for a millisecond or more after the owner had freed the permit. If the owner is also the
+	// coordinator, an ordinary release always frees the permit before that event, so return false.
 	return h.owner != h.coordinator && lasts(events, h.dropped, cmp.Or(h.ended, len(events)))
 }
 
