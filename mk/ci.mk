@@ -7,7 +7,7 @@ packages: ## installs the Debian packages for tests; needs root
 # A seeded bubble has one processor, so the first command also runs the node's tests on several.
 test-plain: ## tests the node and simtest without exact seeds
 	$(SEEDS) WLMSIM_STARTUP_SEED=random $(EXACT_GO) -fallback $(TEST) -count=1 -skip Interleaved \
-		$(NODE) ./internal/gate ./internal/periodic
+		$(NODE) ./internal/faultgate ./internal/periodic
 	$(SEEDS) $(GO) $(TEST) -skip '^TestManual' ./sim/simtest ./sim/campaign
 	$(SEEDS) $(GO) $(TEST) -count=1 -cpu 4 ./sim/simtest/internal/threads
 	$(SEEDS) $(GO) $(TEST) -run '^TestScripts$$/^(run|guard)$$' ./sim/cli
