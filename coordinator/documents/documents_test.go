@@ -11,6 +11,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator/documents"
+	_ "github.com/wlmsim/wlmsim/internal/testenv" // makes -short the default
 )
 
 // What single queries find is compared with a real node, in sim/real/answers.

@@ -7,6 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/wlmsim/wlmsim/coordinator"
+	_ "github.com/wlmsim/wlmsim/internal/testenv" // makes -short the default
 	"github.com/wlmsim/wlmsim/sim/internal/searchname"
 )
 
