@@ -70,7 +70,8 @@ func watchCommand(
 	}
 }
 
-// pollObstacles sends the obstacles of each status that it gets, even if there are none, until ctx ends.
+// pollObstacles requests the cluster's status every [ctlPatience] until ctx ends, and sends the obstacles in each
+// status to found. It sends an empty list too, which shows that the control API still responds.
 func pollObstacles(ctx context.Context, client *console.Client, find obstacleFinder, found chan<- []string) {
 	for {
 		select {

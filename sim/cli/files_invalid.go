@@ -7,8 +7,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/ciformat"
 )
 
-// invalidFilesError is the error of a command that invalid files have stopped before it had any result. It lists
-// those files, so that [campaignFlags.reportInvalid] can show them to a CI service.
+// invalidFilesError means that a command stopped before it had any result, because some of its files are invalid.
+// It lists those files, so that [campaignFlags.reportInvalid] can show them to a CI service.
 type invalidFilesError struct {
 	error
 	files []ciformat.InvalidFile

@@ -22,7 +22,7 @@ func omitRepeats(next slog.Handler) slog.Handler {
 type repeatFilter struct {
 	slog.Handler
 	scope  string          // the handler's own attributes and groups, such as the node's name
-	recent *recentWarnings // shared by the handlers that derive from one another
+	recent *recentWarnings // shared with the handlers that WithAttrs and WithGroup return
 }
 
 func (f *repeatFilter) WithAttrs(attrs []slog.Attr) slog.Handler {

@@ -69,7 +69,8 @@ func rebuild(ctx context.Context, s streams, source toolchain.Source) error {
 	defer os.RemoveAll(staging)
 
 	if source.InForeignWorkspace(ctx) {
-		// Every go command below needs this, since a go.work also selects the toolchain.
+		// Turn off the workspace for every go command below, and not only for the build, because a go.work file
+		// also selects the toolchain.
 		if err := os.Setenv("GOWORK", "off"); err != nil {
 			return err
 		}

@@ -22,7 +22,7 @@ const loopbackTimeout = 200 * time.Millisecond
 // ports, or do not listen on localhost.
 func localhostAddresses(firstNode string, nodes int) (all []netip.AddrPort) {
 	first, err := netip.ParseAddrPort(firstNode)
-	if err != nil { // live.Up reports it.
+	if err != nil { // live.Up reports an invalid address.
 		return nil
 	}
 	localhost := []netip.Addr{netip.AddrFrom4([4]byte{127, 0, 0, 1}), netip.IPv6Loopback()}
@@ -53,7 +53,7 @@ func acceptingAddresses(
 	for i, at := range addresses {
 		dials.Go(func() {
 			if conn, err := dial(ctx, "tcp", at.String()); err == nil {
-				_ = conn.Close() // No data can be lost.
+				_ = conn.Close() // Nothing was sent, so an error does not matter.
 				accepting[i] = at.String()
 			}
 		})

@@ -30,7 +30,7 @@ const (
 type Burst struct {
 	Node     string            `json:"node"`
 	User     string            `json:"user"`
-	Role     string            `json:"role"`  // in addition to those that the nodes give the user
+	Role     string            `json:"role"`  // an extra role, added to the roles that the nodes give the user
 	Group    string            `json:"group"` // name, not ID; if "", the rules choose the group
 	Searches int64             `json:"searches"`
 	Takes    scenario.Duration `json:"takes"` // service time of each shard; if 0, that of the index
@@ -57,8 +57,8 @@ type BurstResult struct {
 	Injected string `json:"injected,omitempty"`
 }
 
-// sendBurst sends a burst, and waits until all its searches have ended. It passes the counts so far to
-// progress: at the start, and whenever a search ends that is not the last.
+// sendBurst sends a burst, and waits until all its searches have ended. It calls progress with the counts so far:
+// once at the start, and again after each search except the last.
 func (s *server) sendBurst(r *http.Request, b Burst, progress func(any)) (any, error) {
 	if b.Searches < 1 || b.Searches > maxSearches || b.Takes > maxTakes {
 		return nil, control.Invalid("a burst must have 1 to %d searches of at most %v each, got %d of %v",
@@ -172,8 +172,9 @@ func wasFull(node *control.NodeStatus, g control.Group, name string) bool {
 	})
 }
 
-// whyAdmitted explains a burst of which some searches ran without a permit, although the node gave permits
-// to others. node is the coordinator's status from just before the burst.
+// whyAdmitted returns the warning for a burst in which some searches ran without a permit, although the limit was
+// in use: other searches of the same bucket held permits. node is the coordinator's status from just before the
+// burst.
 func whyAdmitted(node *control.NodeStatus, switches wlm.Switches) string {
 	const notEnforced = "the limit is not enforced: "
 	countersUnreadable := node.DefaultThrottled == nil
@@ -183,8 +184,9 @@ func whyAdmitted(node *control.NodeStatus, switches wlm.Switches) string {
 	return notEnforced + "some searches ran without a permit, as they can while a group or a setting changes"
 }
 
-// whyUnlimited explains searches that all ran without a permit. sender is "burst" or "load". g is their group, or
-// the zero value if they named none and no rule is known to have chosen one.
+// whyUnlimited returns the warning for a burst or a load whose searches all ran without a permit. sender is "burst"
+// or "load". g is the searches' group. It is the zero value if they named no group, and no rule is known to have
+// chosen one.
 func whyUnlimited(sender string, who wlm.Principal, g control.Group, switches wlm.Switches) string {
 	const noBucket = "these searches belong to no bucket: "
 	by, perPrincipal := throttleby.Lookup(g.By)

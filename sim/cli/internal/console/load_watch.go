@@ -14,9 +14,9 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// loadWatch follows the cluster while a load runs, since users change the cluster to see what the load does then.
-// It knows the current ID of the load's group, which changes if the group is deleted and created again, and what
-// the user should be warned of. It is safe for concurrent use.
+// loadWatch tracks the cluster's status while a load runs, because users often change limits or inject faults
+// during a load. It keeps the warnings for the user up to date, and also the ID of the load's group, which changes
+// if the group is deleted and created again. It is safe for concurrent use.
 type loadWatch struct {
 	groupName string // "" if the rules choose the group
 	who       wlm.Principal
@@ -86,7 +86,8 @@ func (w *loadWatch) update(status *control.Status) {
 	}
 }
 
-// stateIn returns the state of the load's group. If the group is gone, the load keeps its last ID, as a client would.
+// stateIn returns the state of the load's group according to status. If the group has been deleted, the load keeps
+// sending lastID, the group's last ID, as a real client would.
 func (w *loadWatch) stateIn(status *control.Status, lastID string) *groupState {
 	g, err := status.Group(w.groupName)
 	if err != nil && w.groupName != "" {

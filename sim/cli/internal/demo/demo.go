@@ -146,7 +146,7 @@ func (n node) awaitRules(ctx context.Context) error {
 // burst describes the concurrent searches that one user sends, and their outcomes.
 type burst struct {
 	user  string
-	group string // ID for the header, or "" if a rule assigns the group
+	group string // the group ID to send in the request header, or "" if a rule assigns the group
 	limit int
 	sent  int
 	// statuses counts the searches by HTTP status. Status 0 counts those that got no response.

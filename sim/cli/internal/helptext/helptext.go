@@ -23,7 +23,8 @@ var (
 	argument = regexp.MustCompile(`(?:'[^']*'|"[^"]*"|\S)+`)
 	// continuation matches a line break within a shell command.
 	continuation = regexp.MustCompile(` *\\\n\s*`)
-	// margin matches what precedes the prose of a line in a [Sheet]: a label, or as many spaces.
+	// margin matches what precedes the prose of a line in a [Sheet]: either a one-word label and its padding, or
+	// the ten spaces that align a further line with the text after a label.
 	margin = regexp.MustCompile(`^(\w+ {2,}| {10})\S`)
 )
 

@@ -12,8 +12,9 @@ import (
 )
 
 const (
-	// maxBursts bounds the search steps of a file. Steps check each response, but make the file long. With more
-	// bursts, all searches go into traces.
+	// maxBursts is the largest number of search steps in a file. A step can check each response, but many steps
+	// make the file long. If a recording has more bursts than this, all its searches go into CSV files instead; see
+	// [trace].
 	maxBursts = 60
 	// maxBurstLength bounds the time from a burst's first search to its last on the live cluster. The file sends
 	// the whole burst at the time of its first search, so this also bounds how much earlier a search is replayed.

@@ -178,7 +178,8 @@ func (j *journal) stopEarly(why string) {
 	})
 }
 
-// close stops recording and counting, so that the cluster's shutdown is no part of either.
+// close stops recording events and counting responses, so that the errors caused by the cluster's shutdown are
+// neither recorded nor counted.
 func (j *journal) close() {
 	j.cancel()
 	j.stopping.Do(j.freeze)

@@ -16,12 +16,13 @@ const (
 	// maxNameBytes bounds one search's user, roles, index and group together, so that no single search fills the
 	// journal.
 	maxNameBytes = 4096
-	// roleSeparator cannot occur in a role, since it is not valid UTF-8.
+	// roleSeparator joins the roles of a [request] into one string. It is not valid UTF-8, so it cannot occur in a
+	// recorded role.
 	roleSeparator = "\xff"
 )
 
-// request is all that the journal keeps of what a search asked for. It is comparable, so that equal searches
-// can share one.
+// request holds the parameters of a search that the journal keeps. The struct is comparable, so that searches with
+// equal parameters can share one request.
 type request struct {
 	user, index, groupID string
 	roles                string              // joined by roleSeparator

@@ -6,9 +6,9 @@ import (
 	"sync"
 )
 
-// sockets finds the connection of a request, to tell whether its client is still there. The request's context
-// is too slow for that: if a client has timed out during a pause, the node throttles its search before the
-// context ends, and the journal would count a 429 that nobody got.
+// sockets finds the TCP connection of an HTTP request, so that [tap.Search] can check whether the client is still
+// connected. The request's context ends too late for that. If a client has timed out while its node was paused, the
+// node throttles the search before the context ends, and the journal would count a 429 that nobody received.
 type sockets struct {
 	open sync.Map // from socketKey to *net.TCPConn
 }

@@ -13,7 +13,7 @@ func isClosed(conn *net.TCPConn) (closed bool) {
 		return true
 	}
 	err = raw.Control(func(fd uintptr) {
-		ready, _ := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLRDHUP}}, 0) // An error gives -1.
+		ready, _ := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLRDHUP}}, 0) // After an error, ready is -1.
 		closed = ready > 0
 	})
 	return closed || err != nil

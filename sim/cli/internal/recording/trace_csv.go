@@ -21,7 +21,7 @@ func fitsRow(s *search) bool {
 
 func (t *trace) writeCSV(w io.Writer) error {
 	rows := csv.NewWriter(w)
-	// The two optional columns are only for traces that were imported from polls or logs.
+	// Omit the optional last column, which only traces from wlmsim import need.
 	if err := rows.Write(searchlog.TraceColumns(false, false)); err != nil {
 		return err
 	}

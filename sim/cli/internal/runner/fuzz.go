@@ -76,9 +76,9 @@ type fuzzed struct {
 	err    error
 }
 
-// runSeeds runs up to z.Jobs tests concurrently, and calls done with each result. It starts no more
-// tests when the seeds or the time run out, after an error, or, with StopAtFirst, once a test has not
-// passed. A test is kept for reporting and shrinking only if no earlier one has its problems; see [problemsOf].
+// runSeeds runs up to z.Jobs tests concurrently, and calls done with each result. It starts no more tests when the
+// seeds or the time run out, after an error, or, with StopAtFirst, once a test has not passed. Such a test is kept
+// for reporting and shrinking only if it shows a problem that no earlier test had; see [problemsOf].
 func (z *fuzzer) runSeeds(ctx context.Context, done func(*result.Result)) (finished outcome, err error) {
 	finished.generated = true
 	ticks := time.Tick(time.Second)

@@ -133,7 +133,7 @@ func (d *Dir) Close() error {
 		}
 	}
 	if d.created {
-		_ = os.Remove(d.path) // It stays if it is not empty.
+		_ = os.Remove(d.path) // Remove fails if the directory is not empty, and the directory should then stay.
 	}
 	return nil
 }

@@ -15,7 +15,8 @@ import (
 // is writable.
 var ErrBackup = errors.New("back up the old files")
 
-// file is a generated file with its backups. A start creates a password file anew, and overwrites the others.
+// file is one of the generated files, together with its backups. Each start of a cluster creates the password files
+// anew, and overwrites the other files in place.
 type file struct{ dir, name string }
 
 // current is the ID that selects a file itself. Any other ID selects the backup that the start with that ID has
