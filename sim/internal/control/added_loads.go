@@ -88,8 +88,8 @@ func LoadStarted(name, description string) string {
 	return fmt.Sprintf("load %q started: %s", name, description)
 }
 
-// SharedSlots returns the semaphore that bounds the requests in flight of all loads together; see [ShowSlots]. If
-// no scenario has supplied one, the first call creates it with the capacity count.
+// SharedSlots returns the semaphore that bounds the requests in flight of all loads that send without waiting for
+// responses; see [ShowSlots]. If no scenario has supplied one, the first call creates it with the capacity count.
 func SharedSlots(c *Controller, count int) chan struct{} {
 	c.slots.CompareAndSwap(nil, new(make(chan struct{}, count)))
 	return *c.slots.Load()

@@ -11,8 +11,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// maxLatency is the longest delay of a slow link. It bounds the data that waits in flight. A longer delay would
-// show nothing new, because every timeout of a node is shorter.
+// maxLatency is the longest delay of a slow link. It bounds the data that waits in flight.
 const maxLatency = scenario.Duration(time.Minute)
 
 // changeLinks executes the commands slow and partition. They correspond to a scenario's link step with a latency,

@@ -7,8 +7,8 @@ import (
 )
 
 // Searches counts searches by the response that their client got. Each search is counted in exactly one of the
-// fields from Served to InFlight. It has the same information as [outcome.Counts], but in the fields that the
-// control API has released, which must not change.
+// fields from Served to InFlight. It has the counts of an [outcome.Counts], except Retried429, in the fields that
+// the control API has released, which must not change.
 type Searches struct {
 	Served    uint64 `json:"served"`             // by all shards
 	Partial   uint64 `json:"partial"`            // status 200, but some shards failed

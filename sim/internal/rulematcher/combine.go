@@ -3,7 +3,7 @@ package rulematcher
 import "github.com/wlmsim/wlmsim/cluster"
 
 // Combine merges the rules of each group. Matching the returned rules one by one, as the nodes do, gives the result
-// that OpenSearch's matcher gives for the original rules. It returns nil if no group has several rules.
+// that the matcher of OpenSearch 3.5.0 gives for the original rules. It returns nil if no group has several rules.
 func Combine(rules []*cluster.Rule) (combined []*cluster.Rule) {
 	var groups []string
 	byGroup := map[string][]*cluster.Rule{}

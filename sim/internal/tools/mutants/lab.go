@@ -73,8 +73,8 @@ const (
 	tableTimeout = 3 * time.Minute
 )
 
-// check runs the one check that a mutant's patch names. It returns the file, check or test that failed, or "" if
-// the mutant was not caught.
+// check runs the one check that a mutant's patch names. It returns the file, check or test that failed,
+// [inconclusive] after a timeout, or "" if everything passed.
 func (l *lab) check(ctx context.Context, m *mutant) (found string, err error) {
 	what, arguments, _ := strings.Cut(m.caughtBy, " ")
 	if what == "test" || what == "interleave" {
