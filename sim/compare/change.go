@@ -8,7 +8,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// change says what has become of a result in the second folder. The constants are in the order of the report.
+// change says how a result's verdict in the second folder compares with its verdict in the first. The constants are
+// in the order in which the report lists them, regressions first.
 type change int
 
 const (

@@ -31,8 +31,9 @@ func (p *pair) metrics(migrated bool) (rows [][]string) {
 	return rows
 }
 
-// metricsOf compares the searches that of selects. It leaves out a metric that is unknown in one result
-// and blank in the other.
+// metricsOf returns a row for each metric that differs. The function of selects which searches of a result count,
+// such as those of one load. A metric is left out if one result has not recorded it, and the other has nothing to
+// show (see [outcome.IsBlank]).
 func (p *pair) metricsOf(prefix string, of func(*result.Result) result.Searches) (rows [][]string) {
 	for _, metric := range outcome.Compared(milliseconds) {
 		a, b := metric.Cell(of, p.a.Result), metric.Cell(of, p.b.Result)
@@ -44,7 +45,8 @@ func (p *pair) metricsOf(prefix string, of func(*result.Result) result.Searches)
 	return rows
 }
 
-// isKnown reports whether both values of a row are known, so that it shows a difference.
+// isKnown reports whether both results have recorded a row's value. Otherwise the row does not prove that they
+// differ.
 func isKnown(row []string) bool { return !slices.Contains(row[1:], outcome.Unknown) }
 
 // milliseconds formats a time to four significant digits, or in whole milliseconds.

@@ -18,7 +18,7 @@ func (p *pair) responses(r storedResult, events []history.Event) map[string][]in
 		name  string
 		index int
 	}
-	inFlight := map[string]repetition{} // by the name in the history
+	inFlight := map[string]repetition{} // by the search's name in the history, such as "b#2"
 	for _, e := range events {
 		isRequestOrResponse := e.Kind == history.RequestSent || e.Kind == history.RequestAnswered
 		if !isRequestOrResponse || p.isOfLoad(r, e.Search) {

@@ -20,7 +20,8 @@ type summary struct {
 	pairs     []pair           // all pairs of finished runs
 	differing []differingPair  // the worst change first
 	counts    [stillPasses]int // the number of pairs with each change, except stillPasses
-	// uncomparedFailures has the failed results of folder b that have no partner, or whose pair has a stopped run.
+	// uncomparedFailures has the failed results of folder b that could not be compared: either folder a has no
+	// matching result, or one of the two runs was stopped.
 	uncomparedFailures []storedResult
 	alone              int  // the number of results that are in only one folder
 	hasStopped         bool // true if a pair was left out because one of its runs was stopped
@@ -118,7 +119,8 @@ func (s *summary) writeRegressions(w io.Writer, pairs []differingPair) {
 	}
 }
 
-// ofPairs counts the changes, and describes the worst one.
+// ofPairs returns the main part of the summary line. It counts the pairs with each [change], and describes the pair
+// with the worst change.
 func (s *summary) ofPairs() string {
 	var parts []string
 	if len(s.pairs) > 1 {

@@ -49,7 +49,7 @@ func Beside(w io.Writer, simulated, real *result.Result, o Options) error {
 // table row that already shows the expectation.
 func foundValue(c *result.Check) string {
 	values := c.Values
-	if c.Kind == "" { // A program that was written for an earlier release has built this check.
+	if c.Kind == "" { // Code written for an earlier release built this check, and set only Found.
 		values = recoverOperands(c.Found)
 	}
 	return clean(cmp.Or(strings.Join(values.Items(), ", "), c.Found))

@@ -28,7 +28,8 @@ func (p *part) ineffectiveFaults() (lines []string) {
 	return lines
 }
 
-// withoutSummedNotes returns the results without the notes that [printer.seedSummary] sums up.
+// withoutSummedNotes returns the results, but if a file ran with several seeds, it drops their notes about faults
+// that had no effect. [printer.seedSummary] reports those faults once for all seeds.
 func withoutSummedNotes(results []*result.Result) (rest []*result.Result) {
 	isOfIneffectiveFault := func(note result.Warning) bool {
 		_, ok := draws.NoEffectOf(note.Subject)

@@ -107,7 +107,8 @@ func hasUnappliedLimit(r *result.Result) bool {
 	})
 }
 
-// withLoads returns the runs that have counted the searches of their loads. A run whose process has crashed has not.
+// withLoads returns the runs whose results have counts for their loads. If a run's process has crashed, its result
+// has none.
 func withLoads(runs []*result.Result) []*result.Result {
 	return slices.DeleteFunc(slices.Clone(runs), func(r *result.Result) bool { return len(r.Loads) == 0 })
 }
@@ -120,7 +121,8 @@ func searchesOf(load string, runs []*result.Result) (all []result.Searches) {
 	return all
 }
 
-// searchesByLoad returns the searches behind each row of the table of loads.
+// searchesByLoad returns, for each load, its searches in each of the runs. That is the data for one row of the
+// table of loads.
 func searchesByLoad(runs []*result.Result) (rows [][]result.Searches) {
 	for _, name := range loadNames(runs[0]) {
 		rows = append(rows, searchesOf(name, runs))
@@ -128,8 +130,9 @@ func searchesByLoad(runs []*result.Result) (rows [][]result.Searches) {
 	return rows
 }
 
-// hasOneExplainedCause reports whether all 429s of a run's loads have the same cause, which its explanations
-// name. Splitting them by cause would then only repeat a column of the table.
+// hasOneExplainedCause reports whether all 429s of a run's loads have the same cause, such as the node limit, and
+// [printer.causesOf429s] explains all of them. Splitting them by cause would then only repeat a column of the
+// table.
 func hasOneExplainedCause(r *result.Result) bool {
 	counts := countsOfLoads(r)
 	all, c := outcome.Metrics.Status429.Of(counts), counts.Causes()

@@ -103,7 +103,8 @@ func (p *printer) stepTables(r *result.Result) {
 	p.otherForbidden(r)
 }
 
-// showsSteps reports whether even a condensed report shows a schedule step by step.
+// showsSteps reports whether the given schedule is the one that every report shows step by step, even a shortened
+// report (see [printer.condenses]).
 func (p *printer) showsSteps(r *result.Result, schedule string) bool {
 	schedules := shownSchedules(r)
 	return len(schedules) > 0 && firstFailure(r.Checks, schedules).schedule == schedule
@@ -129,7 +130,7 @@ func (p *printer) stepTable(of shownSchedule, lines []string) {
 	if (p.Verbose && slices.ContainsFunc(of.steps, hasNumbers)) || of.has(string(probe.SharedGrant)) || of.has(string(probe.SharedReturn)) {
 		p.explain(aboutSteps)
 	}
-	if p.Verbose && of.has(string(probe.ApplierPublished)) { // Otherwise the bracket's first and last rows say this.
+	if p.Verbose && of.has(string(probe.ApplierPublished)) { // In other reports, the rows themselves explain the lag.
 		p.explain(aboutLag)
 	}
 	if of.has(history.Message) {
@@ -137,8 +138,9 @@ func (p *printer) stepTable(of shownSchedule, lines []string) {
 	}
 }
 
-// condensedLines returns a step-by-step table with all events in few lines. If a column for each thread
-// would make more rows wrap, one column has the threads' names.
+// condensedLines returns a step-by-step table that has all events, but takes few lines. Normally each thread has
+// its own column. If that takes more lines, because the narrow columns wrap, the table has a single column of
+// events instead, with the thread's name in each row.
 func (p *printer) condensedLines(s shownSchedule) []string {
 	rows, width := p.tableRows(s, sharesCondensedRow), cmp.Or(p.Width, lineWidth)
 	inColumns, named := scheduletable.Lines(rows, threadsOf(s.steps), width), scheduletable.Lines(rows, nil, width)
@@ -164,7 +166,7 @@ func (p *printer) tableRows(of shownSchedule, together func(previous, s *result.
 		}
 		if nested := narration.NestedSearchOf(&s[0]); nested != "" {
 			row.Text = fmt.Sprintf("nested search %q: %s", nested, row.Text)
-		} else if row.Thread == "" && s[0].Search != "" { // A search of explore.before has no column.
+		} else if row.Thread == "" && s[0].Search != "" { // A search from explore.before has no thread, so name it.
 			row.Text = fmt.Sprintf("search %q: %s", s[0].Search, row.Text)
 		}
 		rows = append(rows, row)
@@ -271,8 +273,9 @@ func (s rowEvents) texts(inWords bool) []string {
 	return all
 }
 
-// inWords returns the row's events with their Words as Text. A named step without Words is a minor detail,
-// which is left out unless the row has nothing else.
+// inWords returns the row's events, with each Text replaced by the event's description for people (see
+// [result.Step.Words]). A named step without such a description is a minor detail, which is left out unless the row
+// has nothing else.
 func (s rowEvents) inWords() rowEvents {
 	ofNode := []string{history.NodeStarted, history.NodeCrashed, history.NodeStopped, history.ReplicaEvent, history.MessageLost, history.Panicked}
 	var major, minor rowEvents

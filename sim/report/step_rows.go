@@ -21,7 +21,8 @@ const (
 	// on a screen of 24 rows, together with the verdict and a failed check.
 	passedTableLines = 21
 	failedTableLines = 16
-	// maxClause is the width at which an error's reason is cut, unless the report is verbose.
+	// maxClause is the width at which each clause of a step's result, such as an error's reason, is cut off, unless
+	// the report is verbose. Semicolons separate the clauses.
 	maxClause = 76
 	// maxStepResults is how many distinct results of one step are shown, unless the report is verbose.
 	maxStepResults = 5
@@ -150,7 +151,8 @@ func (p *printer) cutClauses(text string) string {
 	return strings.Join(clauses, "; ")
 }
 
-// lagBracket returns the piece of the bracket for a row, given how many nodes lag before and after it.
+// lagBracket returns a row's piece of the margin bracket that marks a registration lag (see [lag]). before and
+// after are the numbers of nodes that are in such a lag before and after the row.
 func lagBracket(before, after int) string {
 	switch {
 	case before == 0 && after == 0:

@@ -49,7 +49,7 @@ func unknownMetrics(r *result.Result) (names []string) {
 	if !hasRejected {
 		add(m.Rejected)
 	}
-	if !hasRejected && s.Failed > 0 { // The failed searches include the rejected ones.
+	if !hasRejected && s.Failed > 0 { // That release counted rejected searches as failed.
 		add(m.Errors)
 	}
 	if r.Migrated {

@@ -15,7 +15,7 @@ type recurring struct {
 	result.Warning
 	first  *result.Result
 	runs   int
-	varies bool // Some run has another message than the first.
+	varies bool // In some run, the message differs from that of the first run.
 }
 
 // warningsOf returns the warnings of all runs of a file, with duplicates between runs merged.
@@ -101,7 +101,8 @@ func noteLine(file string, note result.Warning) string {
 	return place + ": note: " + note.Message
 }
 
-// withoutPerRunNotes returns the results without the notes that would add lines for each run of a campaign.
+// withoutPerRunNotes returns the results without the notes that have the counts and times of one run. Such notes
+// cannot be merged, so a report on many runs would get lines for every run.
 func withoutPerRunNotes(results []*result.Result) []*result.Result {
 	return withoutNotes(results, func(note result.Warning) bool { return note.PerRun })
 }

@@ -15,7 +15,8 @@ var requests string
 // sampleScenario is short, and every release ships it.
 const sampleScenario = "scenarios/lag/the-limit-holds-before-the-counters-exist.yaml"
 
-// resultCommands print the results that are kept, by name.
+// resultCommands has the wlmsim commands whose JSON output is stored for each release. The key is the stored file's
+// name, without .json.
 var resultCommands = map[string][]string{
 	"run": {
 		"run", sampleScenario, "scenarios/load/clients-that-give-up-return-their-permits.yaml",

@@ -7,8 +7,8 @@ import (
 	"strconv"
 )
 
-// walkJSON visits every string, number and boolean of a document, and nothing if the text is
-// not JSON. An array adds the index to the path.
+// walkJSON visits every string, number and boolean of a document, with the keys that lead to it. The key of an
+// array's item is its index. If the text is not JSON, nothing is visited.
 func walkJSON(text []byte, visit func(path []string, value any)) {
 	var document any
 	decoder := json.NewDecoder(bytes.NewReader(text))

@@ -27,7 +27,8 @@ func Parse(text string) (Bucket, bool) {
 	return Bucket{group, principal}, ok
 }
 
-// Check returns an error unless a group with these settings has the bucket.
+// Check returns an error if a group with these settings cannot have the bucket. The group needs a shared limit, and
+// b must name a user or role exactly if the group is limited by one.
 func (b Bucket) Check(by cluster.Attribute, sharedLimit int) error {
 	attribute, perPrincipal := throttleby.Lookup(by)
 	switch {

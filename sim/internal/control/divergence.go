@@ -19,7 +19,7 @@ type digested struct {
 	digest, encoding string
 }
 
-// of returns [statedigest.Of] a state, and [statedigest.Encoding].
+// of returns a state's digest (see [statedigest.Of]), and this build's [statedigest.Encoding].
 func (d *Digester) of(state *cluster.State) (stateDigest, encoding string) {
 	last := d.last.Load()
 	if last == nil || last.state != state {

@@ -81,7 +81,8 @@ func (c *Controller) effectsOnNodes(before, now snapshot, d scenario.Duration, t
 	return effects
 }
 
-// describeFaultEnd says that a fault ends after d, or if d is 0, how to end it.
+// describeFaultEnd returns a sentence that says that a fault ends after d. If d is 0, the sentence suggests the
+// command that ends the fault.
 func describeFaultEnd(id string, d scenario.Duration, target Target) string {
 	if d > 0 {
 		return fmt.Sprintf("It ends in %v.", d)
@@ -89,7 +90,8 @@ func describeFaultEnd(id string, d scenario.Duration, target Target) string {
 	return "To end it, " + target.Suggest("heal "+id)
 }
 
-// describeRestart says that nodes restart after d, or if d is 0, how to restart them.
+// describeRestart returns a sentence that says that nodes restart after d. If d is 0, the sentence suggests the
+// command that restarts them.
 func describeRestart(names []string, d scenario.Duration, target Target) string {
 	switch {
 	case d > 0 && len(names) == 1:

@@ -28,8 +28,9 @@ type electionTimer struct {
 	activeVoters, faults int
 }
 
-// observe records a new status, and reports whether its election is overdue. The time starts again when a
-// fault ends or a voter returns, because that may be all that the election has lacked.
+// observe records a new status, and reports whether the cluster has had enough voters but no leader for
+// [LongElection]. The timer starts again when a fault ends or a voter returns, because the election may succeed
+// then.
 func (e *electionTimer) observe(s *Status) (isOverdue bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

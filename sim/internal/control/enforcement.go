@@ -27,8 +27,9 @@ func (a Agent) whyIgnored(g *cluster.Group) string {
 	return ""
 }
 
-// NotEnforced says in sentences why the node that made a report enforces no limit at all, and why it does
-// not enforce those of some groups. It returns nil if the configuration has no such cause.
+// NotEnforced returns a sentence for each setting that keeps a node from enforcing limits: first the WLM mode in
+// the node's report r, if that turns all limits off, and then the reason of each given group whose own limit is not
+// enforced. It returns nil if there is no such setting.
 func NotEnforced(r *Report, groups ...Group) (notes []string) {
 	if r.enforcesNothing() {
 		notes = append(notes, fmt.Sprintf("no limit is enforced: the setting %s is %s, not %s",

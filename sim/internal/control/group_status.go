@@ -22,9 +22,10 @@ type GroupStatus struct {
 	Deleted bool `json:"deleted,omitzero"`
 	// NotEnforced is a phrase that begins with "not enforced", or "" if the limit is enforced or there is none.
 	NotEnforced string `json:"not_enforced,omitzero"`
-	// Outdated has a clause such as "m2 still has 2 per node" for each setting that differs from the newest.
+	// Outdated describes the nodes that still have an older setting for the group. It has one clause for each such
+	// setting, as in "m2 still has 2 per node".
 	Outdated []string `json:"outdated,omitempty"`
-	// Unpublished has the nodes whose state is older than the group.
+	// Unpublished has the nodes whose cluster state does not have the group yet.
 	Unpublished []string `json:"unpublished,omitempty"`
 }
 
@@ -50,7 +51,7 @@ func (g GroupStatus) String() string {
 type groupView struct {
 	setting     string
 	notEnforced string
-	isEnforced  bool // false also if there is no limit
+	isEnforced  bool // true if the group has a limit, and the node enforces it
 }
 
 func viewOf(r *Report, g Group) groupView {

@@ -9,8 +9,9 @@ import (
 	"github.com/wlmsim/wlmsim/internal/english"
 )
 
-// InjectedFailure is what a PUT /_wlmsim/throttle has left in the cluster state. It is not a [Fault]: it outlasts
-// heal and a restart, and the nodes do not count the searches that it fails.
+// InjectedFailure makes searches fail on purpose, for example with a 429, or slows them down. A PUT
+// /_wlmsim/throttle stores it in the cluster state. It is not a [Fault]: it outlasts heal and a restart, and the
+// nodes do not count the searches that it fails.
 type InjectedFailure struct {
 	ID      string  `json:"id"` // differs for each PUT
 	Kind    string  `json:"kind"`
@@ -27,8 +28,8 @@ func injectedFailureOf(t *cluster.Trouble) *InjectedFailure {
 	return &InjectedFailure{ID: t.ID, Kind: t.Kind, Next: t.Next, User: t.User, Share: t.Share, UntilMs: t.Until}
 }
 
-// injectedAt returns the node's injected failure, or nil if it has none or its time is over. The report of
-// a paused node can be older than that time.
+// injectedAt returns the node's injected failure, or nil if it has none or the failure has expired by now. Expiry
+// is checked here because a paused node's report is from before the pause, and can still have the failure.
 func (r *Report) injectedAt(now time.Time) *InjectedFailure {
 	if r == nil || r.InjectedFailure == nil {
 		return nil
@@ -109,8 +110,8 @@ func (f *InjectedFailure) effect() string {
 	return "are affected"
 }
 
-// logInjected logs and marks the start and the end of an injected failure. newest must not be older than
-// the report of the previous call.
+// logInjected logs the start and the end of an injected failure, and marks them in the history. newest must not be
+// older than the report of the previous call.
 func (n *narrator) logInjected(newest *Report) {
 	now := time.Now()
 	before, f := n.injected, newest.injectedAt(now)

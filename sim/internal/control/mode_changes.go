@@ -9,8 +9,8 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// ModeChange is a change that turns limits off or on: one of the setting wlm.workload_group.mode, or of a
-// group's resiliency_mode to or from monitor.
+// ModeChange is a change that can turn limits off or on. Either the setting wlm.workload_group.mode has changed, or
+// a group's resiliency_mode has changed to or from monitor.
 type ModeChange struct {
 	Version uint64 `json:"version"`        // the version of the first state with the new mode
 	Group   string `json:"group,omitzero"` // the group's name, or "" for the cluster's setting
@@ -20,8 +20,9 @@ type ModeChange struct {
 // maxModeChanges keeps a report small. It is far more than clients can make between two polls.
 const maxModeChanges = 64
 
-// ModeChanges keeps the latest mode changes that a node has committed. Comparing two of its reports would miss
-// a change that a script undoes at once. The zero value is ready to use, and it is safe for concurrent use.
+// ModeChanges keeps the latest mode changes that a node has committed. Without this list, the controller could only
+// compare two successive reports, and would miss a change that a script undoes in between. The zero value is ready
+// to use, and it is safe for concurrent use.
 type ModeChanges struct {
 	mu     sync.Mutex
 	state  *cluster.State // the newest so far
@@ -80,7 +81,8 @@ func (c ModeChange) describe(switches wlm.Switches) string {
 	return text
 }
 
-// logModes logs and marks the mode changes of a report that came after a state version.
+// logModes logs the report's new mode changes, and marks them in the history. after is the last state version whose
+// changes were already logged.
 func (n *narrator) logModes(newest *Report, after uint64) {
 	for _, change := range newest.ModeChanges {
 		if change.Version <= after {

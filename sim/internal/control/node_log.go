@@ -14,12 +14,12 @@ import (
 	"github.com/wlmsim/wlmsim/sim/node"
 )
 
-// slowStart is how long a node may take to become ready before it says what it waits for.
+// slowStart is how long a node may take to become ready before its log says what the node is waiting for.
 const slowStart = 10 * time.Second
 
-// Narrate logs what a node without a [Controller] sees, until ctx ends: what it waits for if its
-// start is slow, and then the members, elections, joins and removals. join has the addresses that
-// it was told to join.
+// Narrate writes the log of a node that runs without a [Controller], until ctx ends. If the node's start is slow,
+// it logs what the node is waiting for. Once the node is ready, it logs the members, elections, joins and removals.
+// join has the addresses that the node was told to join.
 func Narrate(ctx context.Context, n *node.Node, join []string, log func(string)) {
 	started := time.Now()
 	var awaited, leader string
@@ -73,7 +73,7 @@ func Narrate(ctx context.Context, n *node.Node, join []string, log func(string))
 	}
 }
 
-// startup is what a node that is not ready knows.
+// startup is a starting node's view of the cluster, from which [startup.waitsFor] tells why the node is not ready.
 type startup struct {
 	name, leader string
 	join, voters []string
@@ -91,7 +91,8 @@ func startupOf(n *node.Node, join []string) startup {
 	return s
 }
 
-// waitsFor describes the first thing that the node lacks, and what to check.
+// waitsFor describes the first thing that the node still needs to become ready, and what the user can check. The
+// text completes the sentence "it waits for ...".
 func (s startup) waitsFor() string {
 	var self gossip.Member
 	var reached []string
@@ -130,7 +131,8 @@ func (s startup) waitsFor() string {
 func (s startup) waitsForState(self gossip.Member) string {
 	held := slices.IndexFunc(s.holds, func(step probe.Step) bool { return strings.HasPrefix(string(step), "applier.") })
 	entry := s.state.Node(s.name)
-	// While a shared limit exists, the leader also records each restart, and the node waits for that.
+	// While any group has a shared limit, the leader also records each restart of a node in the cluster state. The
+	// node then counts as listed only if its entry has the current start time.
 	isListed := entry != nil && entry.ID == self.ID && (!s.state.Shared() || entry.Started == self.Started)
 	switch {
 	case held >= 0:
@@ -150,7 +152,8 @@ func (s startup) waitsForState(self gossip.Member) string {
 // raftAdvice says why raft may not connect nodes that gossip has connected.
 func (s startup) raftAdvice() string {
 	for _, m := range s.members {
-		// Members announce IP addresses. Anything else parses as the zero value, which is not on loopback.
+		// Parse errors can be ignored, because members announce IP addresses. Anything else would give the zero
+		// value, which does not count as a loopback address.
 		raft, _ := netip.ParseAddrPort(m.Raft)
 		at, _ := netip.ParseAddrPort(m.Address)
 		if raft.Addr().IsLoopback() && !at.Addr().IsLoopback() {

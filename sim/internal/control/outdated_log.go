@@ -11,8 +11,8 @@ import (
 // node outdated for a moment.
 const outdatedAfter = 2 * time.Second
 
-// outdatedLog decides when to log that nodes have missed a change, and when to log the end of that. Its keys
-// name a subject, such as a group.
+// outdatedLog decides when to log that some nodes have missed a change, and when to log that they have caught up.
+// Each key names a subject on which nodes can be outdated: a group, or the injected failure.
 type outdatedLog map[string]*outdatedSubject
 
 type outdatedSubject struct {
@@ -24,7 +24,9 @@ type outdatedSubject struct {
 // all nodes have caught up.
 type outdatedLines struct{ during, after string }
 
-// update returns the lines that are due, given the subjects on which nodes are outdated now.
+// update takes the subjects on which nodes are outdated now, and returns the lines to log. A subject is logged once
+// it has lasted for outdatedAfter, and again whenever its text changes. The line that all nodes have caught up is
+// logged only after such an earlier line.
 func (l outdatedLog) update(outdated map[string]outdatedLines, now time.Time) (due []string) {
 	for key := range outdated {
 		if l[key] == nil {
@@ -51,7 +53,7 @@ func (l outdatedLog) update(outdated map[string]outdatedLines, now time.Time) (d
 // logOutdated logs the nodes that keep an outdated limit, a deleted group or an ended injected failure.
 func (n *narrator) logOutdated(s *Status) {
 	now, outdated := time.Now(), map[string]outdatedLines{}
-	hasStarted := func(name string) bool { return s.Node(name).State != Starting } // A new node lacks all groups.
+	hasStarted := func(name string) bool { return s.Node(name).State != Starting } // A starting node lacks groups anyway.
 	for _, g := range s.Groups {
 		if g.Outdated == nil && !slices.ContainsFunc(g.Unpublished, hasStarted) {
 			continue

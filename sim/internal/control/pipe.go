@@ -56,7 +56,7 @@ func (a Agent) serve(ctx context.Context, call Call, out io.Writer) {
 	_ = writeLine(out, r) // fails only if the caller has ended
 }
 
-// Pipe calls the agent of another process, through its standard streams.
+// Pipe sends calls to the [Agent] in a node's child process, through that process's standard input and output.
 type Pipe struct {
 	input io.Writer
 	ended <-chan struct{}

@@ -30,8 +30,9 @@ func ProfileName(switches wlm.Switches) string {
 	return fmt.Sprintf("%s with changed switches (%08x)", profile, checksum)
 }
 
-// nearestProfile returns the profile from which some switches differ least, and the differences. A node
-// knows only its switches, not the profile that they came from.
+// nearestProfile returns the profile that has the fewest differences from the given switches, and those
+// differences. The profile has to be inferred, because a node knows only its switches, and not the profile that
+// they came from.
 func nearestProfile(switches wlm.Switches) (profile string, differences map[string]string) {
 	for _, name := range wlm.Profiles() {
 		if changed := changedSwitches(name, switches); profile == "" || len(changed) < len(differences) {

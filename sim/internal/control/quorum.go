@@ -68,7 +68,7 @@ func (s *Status) inMinority(n *NodeStatus) bool {
 	return len(n.PartitionedFrom) > 0 && len(reachable) < s.majority()
 }
 
-// checkQuorum marks the nodes that are cut off, and warns of absent voters and a missing leader.
+// checkQuorum fills in [NodeStatus.CutOff] for each node, [Status.AbsentVoters] and [Status.Quorum].
 func (s *Status) checkQuorum() {
 	leader := s.Node(s.Leader)
 	hasLeader := s.Leader != "" && (leader == nil || !s.inMinority(leader))
@@ -85,7 +85,8 @@ func (s *Status) checkQuorum() {
 	}
 }
 
-// DescribeCutOff returns a sentence for each way in which partitions have cut nodes off.
+// DescribeCutOff returns up to two sentences about partitioned nodes. One names the nodes that cannot reach a
+// majority of the voters, and the other names those that only cannot reach the leader.
 func DescribeCutOff(s *Status) (sentences []string) {
 	var fromMajority, fromLeader []string
 	for i := range s.Nodes {
@@ -106,8 +107,8 @@ func DescribeCutOff(s *Status) (sentences []string) {
 	return sentences
 }
 
-// DescribeAbsentVoters says in sentences which voters are missing and whether the others have a quorum,
-// whether or not there is a leader at the moment. At least one voter must be missing.
+// DescribeAbsentVoters says in sentences which voters are missing, and whether the others have a quorum. The text
+// does not depend on whether there is a leader at the moment. At least one voter must be missing.
 func DescribeAbsentVoters(s *Status) string {
 	missing, active := english.Enumerate(s.missingVoters()), len(s.activeVoters())
 	others := "The other " + spelled(active)
@@ -161,7 +162,8 @@ func (s *Status) noLeader() string {
 		english.Enumerate(reasons), s.majority(), strings.Join(s.Voters, ", "))
 }
 
-// missingVoters returns a clause such as "m3 is down" for each state in which voters cannot vote.
+// missingVoters returns up to three clauses such as "m3 is down": for the voters that are down, for those that are
+// paused, and for those that are unresponsive.
 func (s *Status) missingVoters() (clauses []string) {
 	add := func(names []string, state string) {
 		if len(names) == 1 {

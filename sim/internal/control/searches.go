@@ -10,13 +10,13 @@ import (
 // fields from Served to InFlight. It has the counts of an [outcome.Counts], except Retried429, in the fields that
 // the control API has released, which must not change.
 type Searches struct {
-	Served    uint64 `json:"served"`             // by all shards
+	Served    uint64 `json:"served"`             // status 200, and no shard failed
 	Partial   uint64 `json:"partial"`            // status 200, but some shards failed
-	Throttled uint64 `json:"throttled"`          // by a concurrency limit
+	Throttled uint64 `json:"throttled"`          // 429 from a concurrency limit
 	Rejected  uint64 `json:"rejected"`           // any other 429: a full pool or a resource limit
-	Failed    uint64 `json:"failed"`             // any other error; on a node also those that were cancelled
+	Failed    uint64 `json:"failed"`             // any other error; a node also counts cancelled searches here
 	GaveUp    uint64 `json:"gave_up,omitzero"`   // abandoned by the client; counted only for loads
-	InFlight  uint64 `json:"in_flight,omitzero"` // sent and not ended; in a sample, at its end
+	InFlight  uint64 `json:"in_flight,omitzero"` // sent and not ended; a [Sample] has the number at its end
 
 	Causes      result.Causes      `json:"causes,omitzero"`       // of the throttled and rejected searches
 	ErrorCauses result.ErrorCauses `json:"error_causes,omitzero"` // of the failed searches
@@ -55,9 +55,9 @@ func (s *Searches) Count(r load.Response) {
 // Histogram counts latencies in milliseconds.
 type Histogram = load.Histogram
 
-// Totals are the counts of a tally at one time.
+// Totals is a snapshot of a [load.Tally]: the searches that a load, a group or a node has had so far.
 type Totals struct {
-	Name string `json:"name"` // of a load or group
+	Name string `json:"name"` // the name of the load or group
 	Searches
 	Latency Histogram `json:"latency_ms"` // of served and partial searches
 }
@@ -68,7 +68,8 @@ func TotalsOf(name string, t *load.Tally) Totals {
 	return Totals{name, searchesOf(counts), latency}
 }
 
-// addIncrease adds the searches that ended between two totals, and those in flight at the second.
+// addIncrease adds to t the searches that ended between two snapshots of the same tally: from is the earlier
+// snapshot, and to is the later. It also adds the searches that were in flight at the later snapshot.
 func (t *Totals) addIncrease(from, to Totals) {
 	sum, before := CountsOf(t.Searches), CountsOf(from.Searches)
 	before.By[outcome.InFlight] = 0

@@ -18,7 +18,8 @@ func (t Target) Command(arguments string) string {
 }
 
 // Suggest ends a sentence such as "To end it, " with a command. A command with flags is long, so it gets an
-// indented line of its own, which ctl does not wrap. If "heal f1" were wrapped, its first half would end every fault.
+// indented line of its own, which ctl does not wrap. If the line were wrapped between "heal" and "f1", a user who
+// copied only the first line would end every fault.
 func (t Target) Suggest(arguments string) string {
 	if t == "" {
 		return "run: " + t.Command(arguments)

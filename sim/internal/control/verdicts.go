@@ -73,8 +73,9 @@ func (c *Controller) majorityRunsSince(s *Status, since int64) bool {
 	return len(voters) >= s.majority()
 }
 
-// latestVerdict returns which node has most recently declared the node on dead, and when. If deposed is set, it
-// looks for that node's deposition as the leader instead. by is "" if there is no such verdict.
+// latestVerdict finds the most recent [Verdict] about a node, whose name is the argument on. If deposed is set, it
+// looks for the node's deposition as the leader, and otherwise for a verdict that the node is dead. It returns the
+// node that reached the verdict, and the time. by is "" if there is no such verdict.
 func (s *Status) latestVerdict(on string, deposed bool) (by string, at int64) {
 	for _, n := range s.Nodes {
 		if n.Report == nil {

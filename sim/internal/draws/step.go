@@ -10,8 +10,8 @@ import (
 // lower ends. For example, at: 1s..3s is stored as an at of 1s and a width of 2s.
 type Widths struct{ At, For time.Duration }
 
-// Holder lets a public type keep [Widths] without adding to its API. The type embeds Holder under an
-// unexported alias.
+// Holder lets an exported type, a scenario's step, store [Widths] without getting an exported field or method. The
+// type embeds Holder under an unexported alias.
 type Holder struct{ widths Widths }
 
 func (h *Holder) heldWidths() *Widths { return &h.widths }

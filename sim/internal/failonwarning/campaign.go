@@ -12,8 +12,8 @@ import (
 // checkName is the name of the only check in the extra result that carries a campaign's warnings.
 const checkName = "warnings"
 
-// Campaign has the warnings that a command has found before its runs. A nil Campaign stands for a command without
-// --fail-on-warning, and adds no result to a report.
+// Campaign has the warnings that a command has found in its files before it ran any of them. A nil Campaign stands
+// for a command without --fail-on-warning, and adds no result to a report.
 type Campaign struct {
 	Command string // the command line that repeats the campaign
 	// Each of the Warnings has its file's path as the Subject, and at the start of the Message. Line is not set,
@@ -32,7 +32,8 @@ func (c *Campaign) Add(file string, warnings ...result.Warning) {
 	}
 }
 
-// Stray returns one result with the warnings that none of the runs has, or nil if there are none.
+// Stray returns an extra, inconclusive result that carries those of the campaign's warnings that are in no run's
+// result. It returns nil if there are no such warnings.
 func (c *Campaign) Stray(runs []*result.Result) []*result.Result {
 	if c == nil || len(c.Warnings) == 0 {
 		return nil

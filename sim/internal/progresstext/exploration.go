@@ -11,7 +11,7 @@ import (
 
 // Exploration says how far an exploration has come.
 type Exploration struct {
-	// Done counts the executed schedules, and Left those that are known to follow.
+	// Done counts the executed schedules, and Left those that are known but not executed yet.
 	Done, Left int
 	// Growing is true if executing the remaining schedules can reveal further ones, so that Left is only a lower
 	// bound.

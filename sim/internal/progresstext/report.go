@@ -35,9 +35,9 @@ func (r Report) String() string {
 
 // Update is the line of JSON with which a worker process tells its parent how far a task has come.
 type Update struct {
-	// Text is for people.
+	// Text is the progress line that the parent displays.
 	Text string `json:"progress"`
-	// Report has the values in the text of a run. It is nil for an exploration.
+	// Report has the values from which a run's Text was made. It is nil for an exploration.
 	Report *Report `json:"pace,omitempty"`
 	// Failure is [Exploration.Failure], if that has changed. The parent reports it if the worker ends
 	// without a result.

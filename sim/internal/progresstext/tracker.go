@@ -13,7 +13,8 @@ type Tracker struct {
 	// was taken, nextBaseline replaces baseline. The measurement thus covers the last half to three quarters of the
 	// real time so far.
 	baseline, nextBaseline sample
-	// longestGap is the longest real time that the run has needed to advance, including its start-up.
+	// longestGap is the longest real time for which the run's clock has stood still. The wait for the first report
+	// counts too.
 	longestGap time.Duration
 }
 
@@ -44,8 +45,9 @@ func (t *Tracker) Add(r Report, now time.Time) (advanced bool) {
 	return true
 }
 
-// Latest returns the latest report with an estimate of the time left, or the zero value if there is no
-// report. The estimate assumes the recent speed, because the idle minutes before a load pass in an instant.
+// Latest returns the latest report with an estimate of the time left, or the zero value if there is no report. The
+// estimate uses the run's recent speed, and not its average. Idle simulated minutes before a load pass in an
+// instant, so the average would be too optimistic.
 func (t *Tracker) Latest() Report {
 	r := t.latest.Report
 	if r.PlannedEnd > r.At && r.At > t.baseline.At {

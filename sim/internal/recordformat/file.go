@@ -16,7 +16,8 @@ const (
 	SparedLoad = "spared"
 )
 
-// Is reports whether f is a recording with traces: its searches are rows of CSV files, and not steps.
+// Is reports whether wlmsim up --record wrote f, with the searches as rows of CSV files (traces). It is false for a
+// recording whose searches are steps.
 func Is(f *scenario.File) bool {
 	if len(f.Load) == 0 {
 		return false

@@ -8,8 +8,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// earlierSpelling matches the start of a command that 0.6.0 wrote for an exploration that crashed, hung or was
-// rejected. Its flags are sorted by name, and stand before --profile.
+// earlierSpelling matches the start of a command that wlmsim 0.6.0 wrote for an exploration that crashed, hung or
+// was rejected. Its flags are sorted by name, and stand before --profile.
 var earlierSpelling = regexp.MustCompile(`^(wlmsim explore ` + shellsyntax.WordPattern + `)` +
 	`((?: --preemptions=\w+)?(?: --preemptions-anywhere=\w+)?)` +
 	`((?: --schedule[= ]` + shellsyntax.WordPattern + `| '--schedule=[^']*')?(?: --schedules=\d+)?)` +

@@ -14,7 +14,8 @@ import (
 // Identity returns the [Key] of the command that started a result's run.
 func Identity(r *result.Result) string { return Key(cmp.Or(r.StartedAs, r.Repeat)) }
 
-// Identity returns the command with a cleaned path. Its [Key] is the [Identity] of its result.
+// Identity returns the command line with a cleaned path. The [Key] of that line equals what the function [Identity]
+// returns for the command's result.
 func (c Command) Identity() string {
 	c.Path = filepath.ToSlash(filepath.Clean(c.Path))
 	return c.String()
@@ -30,10 +31,10 @@ func Subject(r *result.Result) string {
 	return Key(r.Repeat)
 }
 
-// Key returns one spelling of a stored command, whichever system has written it. It has POSIX quotes, and the
-// [PathKey] of its file.
+// Key normalizes a stored command, so that it compares equal whether Windows or Unix has written it. The result has
+// POSIX quotes, and the [PathKey] of the scenario file.
 func Key(command string) string {
-	const file = 2 // It follows the names of the program and the command.
+	const file = 2 // This is the index of FILE in "wlmsim run FILE".
 	words := shellsyntax.Split(command)
 	if len(words) > file {
 		words[file] = PathKey(words[file])

@@ -5,8 +5,9 @@ import "strings"
 // DefaultText names [Default] in messages.
 const DefaultText = "the default resource_limits of {cpu: 0.01}"
 
-// Default returns the limits of a group whose author gave none, since OpenSearch requires one. It leaves
-// room for 99 groups: the sum of a hundred is rounded to more than 1.
+// Default returns the limits of a group whose author gave none, since OpenSearch requires at least one resource
+// limit. At most 99 groups can have this default, because the floating-point sum of a hundred such limits is just
+// above 1.
 func Default() map[string]float64 { return map[string]float64{"cpu": 0.01} }
 
 // DefaultAdvice is appended to the error if a new group gets the [Default] limits, but the other groups leave too

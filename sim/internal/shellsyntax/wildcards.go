@@ -32,7 +32,7 @@ func Expand(goos string, args []string) ([]string, error) {
 	return expanded, errors.Join(errs...)
 }
 
-// longPathPrefix lifts the limit on the length of a path. Its question mark is no wildcard.
+// longPathPrefix begins a Windows path that may exceed the usual length limit. Its question mark is not a wildcard.
 const longPathPrefix = `\\?\`
 
 func isPattern(arg string) bool {

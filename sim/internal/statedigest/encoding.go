@@ -11,8 +11,8 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// Encoding identifies how this build encodes states. Only digests of the same encoding can be
-// compared: a build whose groups have one more field has other digests for the same history.
+// Encoding identifies how this build encodes states. Only digests of the same encoding can be compared: if a
+// build's groups have one more field, its digests differ even after the same commands.
 //
 // The value is derived from the code, so a patch to the encoding changes it without anyone raising a version
 // number. It hashes the state's types, which reveals a changed field, even one that is usually omitted. It also
@@ -31,8 +31,8 @@ func encodingOf(state reflect.Type, sampleDigest string) string {
 	return fmt.Sprintf("%.6x", hash.Sum(nil))
 }
 
-// describeType writes what the JSON of a type depends on. enclosing has the types that are being
-// described, so that a recursive type ends.
+// describeType writes what the JSON of a type depends on. enclosing has the types whose description is in progress.
+// Without it, a recursive type would be described forever.
 func describeType(w io.Writer, t reflect.Type, enclosing []reflect.Type) {
 	if depth := slices.Index(enclosing, t); depth >= 0 {
 		fmt.Fprintf(w, "enclosing %d;", depth)

@@ -10,7 +10,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// window is the least number of later versions during which a state is watched.
+// window is how many later states must be added before a state may be forgotten.
 const window = 64
 
 // States watches the latest states of one node. The zero value is ready, and is not safe for

@@ -20,8 +20,8 @@ const (
 	FinishedCheck = "finished"
 )
 
-// WasInterrupted reports whether a signal has stopped a run or an exploration. Unlike a timeout, that says
-// nothing about the scenario.
+// WasInterrupted reports whether a signal has stopped a run or an exploration. Unlike a timeout, a signal does not
+// point to a problem in the scenario.
 func WasInterrupted(r *result.Result) bool {
 	hasOtherReason := func(c result.Check) bool { return c.Name == ProcessCheck && c.Symptom != Interrupted }
 	return r.Incomplete && !slices.ContainsFunc(r.Checks, hasOtherReason)
@@ -38,7 +38,8 @@ func IsOnlyStopped(r *result.Result) bool {
 	return IsEarlyEnd(r) || (WasInterrupted(r) && r.Verdict != check.Failed)
 }
 
-// Counted returns how many of the results could have shown a failure. It is the n of "k of n runs".
+// Counted returns how many of the results could have shown a failure, which excludes those for which
+// [IsOnlyStopped] is true. Reports print it as the total, as in "2 of 50 runs".
 func Counted(results []*result.Result) (n int) {
 	for _, r := range results {
 		if !IsOnlyStopped(r) {

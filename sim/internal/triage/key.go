@@ -25,15 +25,16 @@ type Key struct {
 type Draw struct {
 	Text string
 	Time scenario.Duration // 0 for a node
-	// InEntry is true if the run is one of the entry's.
+	// InEntry is true if the run had the problem in question, and so is one of the [Entry.Runs].
 	InEntry bool
-	// Decided is true if the run has shown whether the check holds.
+	// Decided is true if the run got far enough to show whether the entry's check holds.
 	Decided bool
 	// Tried is true if Decided is, and the fault that the key belongs to had an effect in the run.
 	Tried bool
 }
 
-// Keys returns the drawn keys in the order of the file. runs are all those of the entry's variant.
+// Keys returns each [Key] of the scenario, in the order of the file. runs must have all runs of the entry's variant
+// (see [ByVariant]), including those that passed.
 func (e *Entry) Keys(runs []*result.Result) []*Key {
 	inEntry := map[*result.Result]bool{}
 	for _, r := range e.Runs {
@@ -45,8 +46,8 @@ func (e *Entry) Keys(runs []*result.Result) []*Key {
 	})
 }
 
-// Coverage returns the drawn keys of runs that found no failure, to show how much they tried. It returns nil
-// if a run failed, or if none passed.
+// Coverage returns each [Key] of a scenario whose runs found no failure, so that a report can show which times and
+// nodes they have tried. It returns nil if a run failed, or if none passed.
 func Coverage(runs []*result.Result) []*Key {
 	if slices.ContainsFunc(runs, func(r *result.Result) bool { return r.Verdict == check.Failed }) {
 		return nil
@@ -58,7 +59,7 @@ func Coverage(runs []*result.Result) []*Key {
 	return keysOf(runs, nil, func(r *result.Result) bool { return passed(r) && !skippedAllExpectations(r) })
 }
 
-// skippedAllExpectations reports whether a run has expectations, and has decided none of them.
+// skippedAllExpectations reports whether a run has expectations, and all of them were not checked or inconclusive.
 func skippedAllExpectations(r *result.Result) bool {
 	own := slices.DeleteFunc(slices.Clone(r.Checks), func(c result.Check) bool { return !c.FromScenario() })
 	return len(own) > 0 && !slices.ContainsFunc(own, func(c result.Check) bool { return isDecided(&c) })
@@ -79,7 +80,8 @@ func keysOf(runs []*result.Result, inEntry map[*result.Result]bool, decided func
 			d.Tried = d.Decided && !hadNoEffect(r, name)
 			isTime := strings.HasSuffix(name, ".at") || strings.HasSuffix(name, ".for")
 			if isTime && d.Time.UnmarshalText([]byte(text)) == nil {
-				// The result of a worker that died has its draws, but not their ranges.
+				// If a worker process died, its result has the drawn times but not their ranges. The time then
+				// stands in for its range.
 				k.include(cmp.Or(r.DrawnFrom[name], scenario.Range{Min: d.Time, Max: d.Time}))
 			}
 			k.Draws = append(k.Draws, d)

@@ -5,7 +5,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// Seen is the set of the entries in the results so far.
+// Seen remembers which problems (see [Entry]) the results so far have had, so that a caller can handle each problem
+// only once.
 type Seen map[seenEntry]bool
 
 type seenEntry struct {
@@ -24,7 +25,8 @@ func (s Seen) Add(r *result.Result) (fresh []*Entry) {
 	return fresh
 }
 
-// Earliest has the lowest seed of each failed entry so far, for results that arrive in any order.
+// Earliest remembers, for each distinct failure (see [Entry]), the lowest seed that has had it so far. The results
+// may arrive in any order.
 type Earliest map[seenEntry]uint64
 
 // Add records a result, and reports whether it has the lowest seed so far for any of its failures.

@@ -33,7 +33,8 @@ func OptionalOf(w any) (o Optional) {
 	return o
 }
 
-// Requests watches the changes, cancellations and messages about shared permits that clients cause.
+// Requests watches what clients' requests cause: changes of the cluster state, cancellations of tasks, and messages
+// about shared permits.
 type Requests interface {
 	// Proposed is called with the outcome of a cluster state change, unless the client has stopped
 	// waiting for it.
@@ -65,6 +66,7 @@ type Transport interface {
 	// release. ended is called once: with nil if the owner has responded, with [context.Canceled] if the
 	// node has stopped waiting, and otherwise with the transport's error.
 	TransportingPermitMessage(owner string, r wlm.SharedRequest, release bool) (ended func(error))
-	// HandlingRelease is called when the transport delivers a release, and handled when its handler returns.
+	// HandlingRelease is called when the transport delivers the release of a shared permit. handled is called when
+	// the release's handler has returned.
 	HandlingRelease(r wlm.SharedRequest) (handled func())
 }

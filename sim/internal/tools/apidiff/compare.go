@@ -82,8 +82,9 @@ var token = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|[\pL\d_][\pL\d_/.~-]*|.`)
 
 func tokens(value string) []string { return token.FindAllString(value, -1) }
 
-// sameValue reports whether two values are equal except for renamed types. As a side effect, it binds each type in
-// was that is not bound yet to the type at the same place in is.
+// sameValue reports whether two values are equal except for renamed types. As a side effect, if the released value
+// mentions a type that is not bound yet (see [comparison]), it binds that type to the one at the same place in the
+// current value.
 func (c comparison) sameValue(was, is string) bool {
 	return slices.EqualFunc(tokens(was), tokens(is), c.sameToken)
 }

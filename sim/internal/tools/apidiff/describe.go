@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// The subject of these kinds of facts is an exported name, and the value its type.
+// These are the kinds of [fact] about a declaration. The subject is an exported name, and the value is its type.
 const (
 	kindConst = "const" // The type is followed by the constant's value.
 	kindVar   = "var"
@@ -14,12 +14,13 @@ const (
 	kindType  = "type" // The value is the target of an alias, and otherwise the subject itself.
 )
 
-// The subject of these kinds of facts is a defined type that the API exposes, exported or not.
+// These are the kinds of [fact] whose subject is a defined type that the API exposes, whether or not its name is
+// exported.
 const (
 	kindIs            = "is" // The value is "struct", "interface" or the underlying type.
 	kindComparable    = "comparable"
 	kindField         = "field"
-	kindPromotedField = "promoted-field" // It can be selected, but is no key of a struct literal.
+	kindPromotedField = "promoted-field" // x.Field works, but a struct literal cannot set the field.
 	kindMethod        = "method"
 	kindPointerMethod = "pointer-method"
 

@@ -17,7 +17,7 @@ type fact struct {
 	value   string // usually a type
 }
 
-// key is the part of a fact that finds it in another version of the API.
+// key returns the fact without its value. It identifies the fact in another version of the API.
 func (f fact) key() string { return strings.TrimSpace(f.subject + " " + f.kind + " " + f.member) }
 
 func (f fact) String() string {

@@ -39,8 +39,8 @@ func run(out io.Writer, add bool, dir, file string) error {
 			file, strings.Join(broken, "\n  "))
 	}
 	if add {
-		// This adds all facts, not only the new ones: a type that has moved is recognized by its uses,
-		// so they must be recorded with its new name too.
+		// Write all current facts, and not only the new ones. A type that has moved is recognized by the facts that
+		// mention it, so those facts must be recorded with its new name too.
 		return writeFacts(file, append(released, current.facts...))
 	}
 	fmt.Fprintln(out, "compatible with", file)

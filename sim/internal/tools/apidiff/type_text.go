@@ -102,7 +102,8 @@ func (d *describer) tupleTexts(tuple *types.Tuple) (texts []string) {
 	return texts
 }
 
-// structText is for a struct without a name. A program must spell it out, with all fields and tags.
+// structText returns the text of an unnamed struct type. It includes unexported fields and tags, because a program
+// that uses such a type must spell them all out.
 func (d *describer) structText(s *types.Struct) string {
 	var fields []string
 	for i := range s.NumFields() {

@@ -33,14 +33,15 @@ func (e exchange) repeat(nodes []liveNode, times int) error {
 	return clients.Wait()
 }
 
-// repeatOnConnection avoids http.Client, which would take much of the cluster's CPU time.
+// repeatOnConnection sends the request on one connection until left is used up. It does not use http.Client, which
+// would take much CPU time away from the cluster on the same machine.
 func (e exchange) repeatOnConnection(address string, left *atomic.Int64) error {
 	conn, err := net.Dial("tcp", address)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	_ = conn.SetDeadline(time.Now().Add(liveTimeout)) // fails only if the write does
+	_ = conn.SetDeadline(time.Now().Add(liveTimeout)) // If this fails, so does the write below.
 	request := fmt.Appendf(nil,
 		"%s HTTP/1.1\r\nHost: %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s",
 		e.route, address, len(e.body), e.body)

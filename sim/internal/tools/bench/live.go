@@ -100,7 +100,7 @@ func measureServer(server *exec.Cmd, setup *exchange, load func([]liveNode) erro
 	if server.Process.Signal(os.Interrupt) != nil {
 		_ = server.Process.Kill() // it has ended already, or this is Windows
 	}
-	_ = server.Wait() // the responses show whether it worked
+	_ = server.Wait() // The exit code does not matter, since the responses were checked.
 	if err != nil {
 		return cost{}, fmt.Errorf("%w\n%s", err, &log)
 	}

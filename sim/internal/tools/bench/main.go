@@ -61,7 +61,7 @@ func compare(out io.Writer, all []workload, binaries [2]string, rounds int) erro
 	return errors.Join(append(errs, table.Flush())...)
 }
 
-// alternate measures the binaries in turn, so that a slow minute affects both.
+// alternate measures the binaries in turn, so that both are affected if the machine is slow for a while.
 func alternate(w workload, binaries [2]string, rounds int) (baseline, current []cost, err error) {
 	var samples [2][]cost
 	for range rounds {

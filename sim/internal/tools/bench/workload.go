@@ -13,7 +13,7 @@ import (
 // workload is a fixed amount of work for a binary.
 type workload struct {
 	name    string
-	items   int // nodes, searches, steps, users, seeds or explorations
+	items   int // the count for the "per second" column: nodes, searches, steps, users, seeds or explorations
 	measure func(binary string) (cost, error)
 }
 

@@ -103,7 +103,8 @@ func (r result) timedOut() bool {
 
 const slowMachineAdvice = "on a slow machine, try make check-patch TIMEOUT=1h"
 
-// verdict judges a result with an error. Tests and wlmsim exit with 1 if a check fails.
+// verdict decides whether a command that ended with an error has failed, or is inconclusive. Tests and wlmsim exit
+// with 1 if a check fails.
 func (r result) verdict() (verdict, reason string, code int) {
 	exit, exited := errors.AsType[*exec.ExitError](r.err)
 	hanging := hangingTest.FindAllStringSubmatch(r.output, -1)

@@ -30,7 +30,7 @@ func main() {
 		filepath.Join(os.Args[2], "index.html"))
 }
 
-// card is a lesson in the index.
+// card is what the index page shows of one [lesson].
 type card struct {
 	Title, Text, Page string
 	Picture           template.HTML

@@ -72,7 +72,8 @@ func extent(all []search) (from, to time.Duration) {
 
 const width = 480 // the width of a picture in the index
 
-// picture returns a small picture: curves of a load, bars of single searches, or the steps of a race.
+// picture returns a small SVG for the index page. It shows a schedule for an exploration, the latencies for a run
+// with loads, and otherwise a bar for each search.
 func (r resultWithEvents) picture() string {
 	var d drawing
 	switch {
@@ -163,7 +164,7 @@ func (d *drawing) curve(all []search, from, to time.Duration, x, y, w, h, below 
 	}
 }
 
-// bars draws a bar for each search, from its request to the answer.
+// bars draws a bar for each search, from its request to the response.
 func (d *drawing) bars(all, faults []search) {
 	const left, right, row = 70, 40, 24
 	from, to := extent(append(faults, all...))

@@ -173,7 +173,8 @@ func (l *lab) build(ctx context.Context, m *mutant) (program string, err error) 
 	return l.compile(ctx, filepath.Join(l.dir, m.name), sources)
 }
 
-// compilerWith returns a toolchain whose overlay, which it writes to dir, also has the sources.
+// compilerWith returns a toolchain that compiles with the replacement files in sources, in addition to the overlay
+// of the deterministic build. It writes the combined overlay to dir.
 func (l *lab) compilerWith(dir string, sources map[string]string) (*toolchain.Toolchain, error) {
 	replace := maps.Clone(l.toolchain)
 	maps.Copy(replace, sources)
@@ -207,7 +208,8 @@ func (l *lab) compile(ctx context.Context, dir string, sources map[string]string
 	return program, nil
 }
 
-// fuzz returns the check of the first generated test that fails, else [inconclusive], or "" if all pass.
+// fuzz runs wlmsim fuzz with a mutant, and returns the failed check of the first generated test that fails. If none
+// fails, it returns [inconclusive] if any test was inconclusive, and otherwise "".
 func (l *lab) fuzz(ctx context.Context, m *mutant, seeds string, timeout time.Duration) (found string, err error) {
 	program, err := l.build(ctx, m)
 	if err != nil {
@@ -287,7 +289,7 @@ func (l *lab) run(m *mutant, dir string, command *exec.Cmd) ([]byte, error) {
 	return out, err
 }
 
-// files lists the shipped files that run and those that are explored.
+// files lists the shipped scenario files: those without an explore block, and those with one.
 func (l *lab) files() (scenarios, explorations []string, err error) {
 	err = fs.WalkDir(os.DirFS(l.root), "scenarios", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || !strings.HasSuffix(path, ".yaml") {

@@ -18,9 +18,9 @@ import (
 // prefix, because worker processes do not inherit a variable that begins with WLMSIM_.
 const selector = "MUTANT"
 
-// helperSuffix ends the name of a file that a mutant can add and still share the build. The file has
-// the types, functions and state that the mutated bodies use. It is compiled into every mutant of
-// the schemata, so it must have no effect until it is called.
+// helperSuffix ends the name of a file that a mutant can add and still share the build. The file has the types,
+// functions and state that the mutated bodies use. It is compiled into the build that all mutants of the [schemata]
+// share, so it must have no effect until it is called.
 const helperSuffix = "_mutant.go"
 
 // schemata are many mutants in one build, since compiling a mutant takes longer than catching it. Each mutated
@@ -88,7 +88,8 @@ func (s *schemata) add(dir, file, text string) error {
 	return os.WriteFile(s.replace[file], []byte(text), 0o644)
 }
 
-// branch is code to insert at the start of a function body.
+// branch is an if statement that runs one mutant's version of a function. It is inserted at the start of the
+// original body.
 type branch struct {
 	at   token.Position
 	code string

@@ -22,7 +22,8 @@ const (
 	failed  = "failed"
 )
 
-// unreachable counts refused connections. No node has answered them, so they are shown but not compared.
+// unreachable counts refused connections. No node has seen those searches, so the count is printed, but not
+// compared with the replay.
 const unreachable = "unreachable"
 
 // counts has numbers of searches, by the names above.

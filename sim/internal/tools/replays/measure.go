@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 )
 
-// finding is what became of an experiment.
+// finding says whether an experiment's recorded file reproduced it.
 type finding string
 
 const (
