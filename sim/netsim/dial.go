@@ -104,7 +104,7 @@ func (c *conn) tap() {
 }
 
 // connect sends the dial and waits for the response. A pooled dial skips that round trip if the link already has
-// a pooled connection to the port.
+// a pooled connection to the port, and the port has a listener with room in its backlog.
 func (c *conn) connect(ctx context.Context, pooled bool) error {
 	n := c.host.net
 	deadline := time.Now().Add(n.cfg.DialTimeout)

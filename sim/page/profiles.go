@@ -18,8 +18,8 @@ import (
 const (
 	maxProfileTables = 8
 	maxProfileBytes  = MaxBytes / 50
-	maxStepsAlone    = 24 // steps in a table, if the page has no other
-	maxStepsAmong    = 6  // steps in each of several tables
+	maxStepsAlone    = 24 // steps in the table, if only one file ran under several profiles
+	maxStepsAmong    = 6  // steps in each table otherwise
 	maxPrelude       = 2  // equal steps that a shortened table shows before its first difference
 )
 

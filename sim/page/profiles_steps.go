@@ -85,7 +85,7 @@ func (r profileRow) merged() profileRow {
 	return r
 }
 
-// shownSteps chooses the steps that a table shows. If the page has only this table, and the steps are few, it
+// shownSteps chooses the steps that a table shows. If the page has no other [profileSet], and the steps are few, it
 // returns them all. Otherwise it returns the first steps whose results differ between the profiles. If there is
 // room, it adds the registration lags, and the steps before the first difference, provided that those are no more
 // than [maxPrelude]. The footer counts the differing steps that were left out.

@@ -71,8 +71,8 @@ func publishesNoLimit(e *history.Event) bool {
 }
 
 // Limit returns the limits that are in force for a group in the state that a process has published. They are
-// unknown if the process has published no state, or if they were not recorded and no search has read them in that
-// state.
+// unknown if the process has published no state. If limits were not recorded, they are known only if the group
+// cannot have any, or if that state is the newest in which a search of the group has requested a permit.
 func (t *Tracker) Limit(p *Process, group string) (limit result.GroupLimit, known bool) {
 	if !p.Published || p.unlimited || group == cluster.DefaultGroupID {
 		return result.GroupLimit{Group: group}, p.Published

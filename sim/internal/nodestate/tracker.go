@@ -51,9 +51,9 @@ type Counters struct {
 
 // Effect says what an event has changed.
 type Effect struct {
-	// Posthumous is set if the event comes from a process that has already crashed or stopped. The goroutines of a
-	// simulated process still reach named steps while they exit. A killed process would do nothing, so the tracker
-	// ignores such an event.
+	// Posthumous is set if the event is a named step of a process that has already crashed or stopped. The
+	// goroutines of a simulated process still reach such steps while they exit. A killed process would do nothing,
+	// so the tracker ignores the event.
 	Posthumous bool
 	// Permit is the permit that was acquired, granted, released or freed, or nil.
 	Permit *Permit

@@ -15,8 +15,8 @@ import (
 const (
 	// namedChanges is how many changes the label of a period names before it says "N more changes".
 	namedChanges = 3
-	// longMention is the length above which a change's text is abbreviated when a later label repeats it; see
-	// [labeler.next].
+	// longMention is the length above which the brief form of a label may abbreviate a change's text that an
+	// earlier label already has; see [labeler.next].
 	longMention = 20
 )
 
