@@ -40,7 +40,8 @@ func (t *timeout) catchUp(simulatedSeconds float64) {
 }
 
 // message says how far the run got. If the run's clock was still advancing, the message suggests a longer timeout.
-// Otherwise it shows the stacks of the goroutines that held up the clock. dump has the stacks of all goroutines.
+// Otherwise it shows where the run was, with the stacks that [blocked] selects. dump has the stacks of all
+// goroutines.
 func (t *timeout) message(dump string) string {
 	text := fmt.Sprintf("timeout after %v", t.after)
 	at, end := scenario.Duration(t.reached.At), scenario.Duration(t.reached.PlannedEnd)

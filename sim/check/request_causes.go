@@ -65,9 +65,9 @@ func (c *requestCauses) hasOwnCause(r failedRequest) bool {
 // rejoinBound returns how long two nodes may take to find each other after a fault between them, in a cluster of the
 // given size. That is [recoveryBound] for up to 16 nodes, and 20 s more for every further eight.
 //
-// A node tries to contact the members that it has lost in rounds, up to eight members per round. A round can take
-// 10 s if one of them does not respond. Two nodes may need two contacts to agree again, so the bound allows for two
-// passes through all members, plus two more rounds.
+// A node tries to contact the members that it has lost in rounds, up to eight members per round. With gossip's
+// default timings, a round can take 10 s if one of them does not respond. Two nodes may need two contacts to agree
+// again, so the bound allows for two passes through all members, plus two more rounds.
 func rejoinBound(nodes int) time.Duration {
 	const (
 		membersPerRound = 8                // rejoinAtOnce in package gossip
