@@ -8,8 +8,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// change says how a result's verdict in the second folder compares with its verdict in the first. The constants are
-// in the order in which the report lists them, regressions first.
+// change says how a result's verdict and checks in the second folder compare with those in the first. The constants
+// are in the order in which the report lists them, regressions first.
 type change int
 
 const (

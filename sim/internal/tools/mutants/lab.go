@@ -74,7 +74,7 @@ const (
 )
 
 // check runs the one check that a mutant's patch names. It returns the file, check or test that failed,
-// [inconclusive] after a timeout, or "" if everything passed.
+// [inconclusive] after a timeout or any other inconclusive run, or "" if everything passed.
 func (l *lab) check(ctx context.Context, m *mutant) (found string, err error) {
 	what, arguments, _ := strings.Cut(m.caughtBy, " ")
 	if what == "test" || what == "interleave" {
