@@ -72,7 +72,8 @@ func (c *Cluster) describeSlowStart(ctx context.Context, unavailable map[string]
 		if err != nil || report.Leader != "" { // If the node has failed, its Ready method reports that.
 			return waiting
 		}
-		// Only a voter can be elected, so the configurations of other nodes do not matter.
+		// Consider only the nodes that are voters in their own Raft configuration, since no other node can be
+		// elected.
 		if _, isVoter := report.Voters[m.Name()]; isVoter && c.majorityRuns(report, unavailable) {
 			hasEnoughVoters = true
 		}

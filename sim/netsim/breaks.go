@@ -39,8 +39,9 @@ func (l *link) reportLossLocked(port int) {
 	}
 }
 
-// reportUnreadLocked is called when data in this direction of a stream will never be read. If the data is the
-// dialer's and a partition has delayed it, that counts as a break of the pooled connection.
+// reportUnreadLocked is called when data in this direction of a stream will never be read. If the dialer sent that
+// data and a partition has delayed it, the pooled connection between the two hosts counts as broken; see
+// [KeptConnections.OnBreak].
 func (h *half) reportUnreadLocked() {
 	if s := h.to.stream; h == &s.there && h.wasStalled {
 		h.link.reportLossLocked(s.port)

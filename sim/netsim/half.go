@@ -18,18 +18,18 @@ type half struct {
 
 	bytes      bytes.Buffer  // unread bytes, then those in flight
 	arrived    int           // number of unread bytes
-	uncredited int           // bytes that were read, but still fill the window because a partition delays the update
+	uncredited int           // bytes that were read, but still fill the window: a partition delays the window update
 	items      ring[sending] // messages in flight, in order
 	last       int64         // when the last message is due to arrive, unless a partition delays it
 	sent       int64         // when the last message was sent
 	seq        uint64        // number of the event that delivers the first message, or 0 if none is scheduled
 	stalled    bool          // true while a partition delays the messages; see link.stalled
 	wasStalled bool          // true if a partition has ever delayed them
-	held       bool          // its first message waits for Deliver; see Network.held
+	held       bool          // true while the first message waits for [Network.Deliver]; see Network.held
 
 	writing      bool // a Write is in progress
-	ended, reset bool // the end or a reset was sent
-	sawEnd       bool // its end has arrived
+	ended, reset bool // whether an [End] or a [Reset] was sent; a [Refused] counts as a reset
+	sawEnd       bool // the [End] of this direction has arrived
 	sawReset     bool // a reset has arrived
 	readers      waiters
 	writers      waiters
@@ -42,7 +42,7 @@ type sending struct {
 	bytes int
 }
 
-// room returns how many bytes fit into the window.
+// room returns how many more bytes the writer may send before it must block; see [Config.Window].
 func (h *half) room() int { return h.net.cfg.Window - h.bytes.Len() - h.uncredited }
 
 // writeLocked sends bytes. They must fit into the window.
@@ -52,8 +52,8 @@ func (h *half) writeLocked(p []byte) {
 	h.sendLocked(Data, len(p))
 }
 
-// sendLocked sends a message after those in flight. After an end only a reset is sent,
-// and after a reset nothing.
+// sendLocked sends a message after those in flight. Once an [End] has been sent, only a [Reset] can follow, and
+// nothing can follow a Reset. Any other message is dropped.
 func (h *half) sendLocked(what Kind, bytes int) {
 	if h.reset || h.ended && what != Reset {
 		return
@@ -82,9 +82,9 @@ func (h *half) sendLocked(what Kind, bytes int) {
 	}
 }
 
-// mergesLocked reports whether new bytes can be added to the last message in flight, which saves an
-// event. That message must be data. together is the caller's finding that both would arrive at the
-// same time.
+// mergesLocked reports whether new bytes can be added to the last message in flight, which saves an event. That
+// message must be of kind [Data]. together says whether the new bytes would arrive at the same time as that
+// message.
 func (h *half) mergesLocked(together bool) bool {
 	return together && h.items.len > 0 && h.tail().what == Data
 }

@@ -36,7 +36,7 @@ func (r *ring[T]) grow() {
 func (r *ring[T]) pop() T {
 	v := *r.at(0)
 	var zero T
-	*r.at(0) = zero // The array must not keep the element from being collected.
+	*r.at(0) = zero // Clear the slot, so that the element can be garbage collected.
 	r.first = (r.first + 1) & (len(r.array) - 1)
 	r.len--
 	if r.len == 0 && len(r.array) > maxIdleQueue {

@@ -72,7 +72,7 @@ func (w *waiter) wait(deadline time.Time, done <-chan struct{}) {
 	var expired <-chan time.Time
 	if !deadline.IsZero() {
 		expired = w.arm(time.Until(deadline))
-		defer w.timer.Stop() // since Go 1.23 no old value stays in the channel
+		defer w.timer.Stop() // The channel needs no draining: since Go 1.23, Stop leaves no old value in it.
 	}
 	select {
 	case <-w.ch:

@@ -53,7 +53,7 @@ func overheadPerShard(f *scenario.File) time.Duration {
 
 // mostShardSearches returns how many shards the file's largest request searches, over all items of a multi-search.
 func mostShardSearches(f *scenario.File) int {
-	created := 0 // Any request may cover the indices that steps create.
+	created := 0 // This counts the shards of indices that steps create. Assume that every request searches them too.
 	for _, step := range f.Steps {
 		if step.CreateIndex != nil {
 			created += step.CreateIndex.Index.Shards

@@ -14,7 +14,8 @@ func (w *world) WatchQueues() (advanced func() bool) {
 	wasQueued, before := w.HasQueuedChanges(), w.sumOfAppliedVersions()
 	return func() bool {
 		queued, now := w.HasQueuedChanges(), w.sumOfAppliedVersions()
-		// Test for any change, since the sum falls when a node goes down.
+		// Count any change in the sum of the nodes' applied versions as progress, not only a rise. The sum falls
+		// when a node goes down.
 		moved := (wasQueued || queued) && now != before
 		wasQueued, before = queued, now
 		return moved

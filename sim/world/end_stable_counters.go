@@ -14,8 +14,8 @@ import (
 type quietPeriod struct {
 	disturbed bool // In this period, a search or a shared permit has begun or ended, or a shard task has ended.
 
-	// These two fields count over the whole history, not only over the period. They reveal that a node has acted,
-	// but has not reported the event yet; see [recorder.lacksEvents].
+	// These two fields count over the whole history, not only over the quiet period. They reveal that a node has
+	// acted, but has not reported the event yet; see [recorder.lacksEvents].
 	unanswered int                // searches that were sent and have no response
 	openGrants map[ownedGroup]int // shared permits that were granted and not freed; no entry is 0
 }
@@ -35,8 +35,8 @@ func (q *quietPeriod) observe(e *history.Event) {
 	case history.RequestSent:
 		q.unanswered++
 	case probe.CoordinatorRead:
-		// A node has begun a search. That changes neither count, but must disturb the period, because the search
-		// may have been sent before the period began.
+		// A node has begun a search. That changes neither unanswered nor openGrants, but must mark the quiet
+		// period as disturbed, because the search may have been sent before the period began.
 	case history.RequestAnswered:
 		q.unanswered--
 	case probe.SharedGrant:
@@ -83,8 +83,8 @@ func (r *recorder) showCompletion(witness *check.Witness, group string) {
 	}
 }
 
-// endIfQuiet is like [recorder.end], but does nothing if the quiet period was disturbed. It reports whether the
-// history has ended.
+// endIfQuiet stops recording like [recorder.end], but does nothing if the [quietPeriod] was disturbed. It reports
+// whether recording has stopped.
 func (r *recorder) endIfQuiet() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

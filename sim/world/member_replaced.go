@@ -62,7 +62,7 @@ func (sc *scenarioCluster) retireReplaced() {
 	}
 }
 
-// retire stops a member for good, because keeper has its name.
+// retire stops the node m for good, because another node, keeper, now holds the name that both have claimed.
 func (m *member) retire(keeper *member) {
 	all := m.cluster.members.List()
 	lost, kept := "earlier", "later"

@@ -31,8 +31,8 @@ func (m *member) Name() string { return m.name }
 // lack even a write that has returned, if the node lags for longer than the publish timeout. It implements
 // [player.Node].
 //
-// An exploration does not record commits, and gets the node's own state. Reading that state is a point of
-// preemption, which saved schedules count, so the read must stay.
+// An [Exploration] does not record commits, and gets the node's own state. That read must not be removed. The
+// explorer can switch goroutines there, and saved schedules count such points.
 func (m *member) State() *cluster.State {
 	if newest := m.cluster.commits.latest(); newest != nil {
 		return newest.state

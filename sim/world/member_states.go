@@ -6,9 +6,8 @@ import "sync/atomic"
 type standing int32
 
 const (
-	// expectedInCluster is the standing of a new member, which keeps it when it crashes. An absent member returns
-	// to this standing when it restarts, when its "leave" step ends, or when it crashes during a leave from which
-	// it was to return.
+	// A new member is expectedInCluster, and stays so when it crashes. An absent member returns to this standing
+	// when it restarts, when its "leave" step ends, or when it crashes during a temporary leave.
 	expectedInCluster standing = iota
 	// A member becomes absent when it begins to leave, when its join fails, or through [member.retire]. The final
 	// cluster state must not list the node.

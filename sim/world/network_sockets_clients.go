@@ -100,7 +100,7 @@ func (n socketNode) send(ctx context.Context, message load.Message) load.Reply {
 	m := n.member
 	c := &n.network.clients
 	inc := m.current.Load()
-	if inc == nil || !inc.servesClients() { // Another program may have the port of a node that is down.
+	if inc == nil || !inc.servesClients() { // Send nothing, since another program may have the port of a node that is down.
 		return load.Reply{Unreachable: true}
 	}
 	x := &exchange{

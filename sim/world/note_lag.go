@@ -24,8 +24,8 @@ type applyingUpdate struct {
 	pauses int // This many "pause" steps had affected the node when the update began.
 }
 
-// watchLag tracks when this node begins and finishes applying a cluster state. It is called at each
-// named step that the node reaches.
+// watchLag tracks when this node begins and finishes applying a cluster state. It is called at each [probe.Step]
+// (a named point in its code) that the node reaches.
 func (inc *incarnation) watchLag(step probe.Step) {
 	switch {
 	case step == probe.ApplierReceived && !inc.paused.IsClosed():

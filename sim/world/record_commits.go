@@ -24,7 +24,7 @@ type commitLog struct {
 // [commitLog.watch].
 type commit struct {
 	state   *cluster.State
-	next    *commit     // may be read without the lock once a later commit is the newest
+	next    *commit     // the following commit; needs no lock once [commitLog.latest] has returned a later one
 	claimed atomic.Bool // true once the commit has been attributed to the write of a scenario step
 	// membersVersion is the latest version so far that has changed the entry of a node.
 	membersVersion uint64

@@ -70,9 +70,10 @@ func (m *member) tellIfUnconnected(search, ownerName string) {
 	}
 }
 
-// addHold registers a hold, and tells the invariant checks to tolerate its effects from now on. The checks cannot
-// use the history's events for this, because those record the steps and calls, and not the holds themselves. One
-// call can release several holds, and a hold ends without any call if its node stops.
+// addHold registers a hold (a fault that blocks goroutines), and tells the invariant checks to tolerate its
+// effects from now on. The checks cannot use the history's events for this, because those record the scenario's
+// steps and a test's calls, and not the holds themselves. One call of [Cluster.Release] can end several holds, and
+// a hold ends without any call if its node stops.
 func (sc *scenarioCluster) addHold(d *delay) {
 	d.tellHold(history.FaultBegin)
 	sc.delays.Add(d)

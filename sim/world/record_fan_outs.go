@@ -11,15 +11,15 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// fanOuts records which searches have started their shard requests, for [Cluster.AwaitFanOut]. The
-// recorder's mutex guards it. It has no lock of its own, because package interleave could preempt at that
-// lock, which would multiply the schedules of every test.
+// fanOuts records which searches have started their shard requests, for [Cluster.AwaitFanOut]. The recorder's
+// mutex guards it. It has no lock of its own, because package interleave could switch goroutines at that lock, and
+// would have many more interleavings to explore in every test.
 type fanOuts struct {
 	started map[string]bool          // by search; false if the search ended without any shard request
 	awaited map[string]chan struct{} // by search; closed when the search is added to started
-	// If onlyAwaited is true, searches that are not in awaited are ignored, since loads can send millions.
-	// It is false for a single explored node. That node has no loads, and adding each search to awaited
-	// beforehand would take the mutex in every schedule.
+	// If onlyAwaited is true, searches that are not in awaited are ignored, since loads can send millions. It is
+	// false in the [Exploration] of a single node, which has no loads. There, adding each search to awaited
+	// beforehand would take the recorder's mutex in every explored interleaving.
 	onlyAwaited bool
 }
 

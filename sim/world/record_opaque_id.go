@@ -62,8 +62,8 @@ func (n *searchNames) uniqueName(name string) (string, bool) {
 	return name, false
 }
 
-// uniqueNameAt returns the unique name of the search for which the calling goroutine has reached
-// the named step e.
+// uniqueNameAt returns the unique name of the search for which the calling goroutine has reached the point in the
+// node's code that e describes.
 func (n *searchNames) uniqueNameAt(e *probe.Event) string {
 	name, _ := n.uniqueName(e.Search)
 	if name != player.CommonOpaqueID {

@@ -79,8 +79,8 @@ func NewExploration(f *scenario.File) (*Exploration, error) {
 	return x, nil
 }
 
-// removeDurations makes all searches take no time, for the exploration of a single node. It warns
-// about the file's search timeouts, which can then never expire unless the file allows a stall.
+// removeDurations makes all searches take no time, for the exploration of a single node. It warns about the file's
+// search timeouts, which can then never expire unless "explore.stall" lets time pass.
 //
 // The simulated clock only advances when every goroutine is blocked. A search that slept would
 // therefore always continue last, and the interleavings in which it finishes early would be missed.
@@ -152,7 +152,8 @@ func (x *Exploration) Execute(e Explorer, body func(*Cluster) error, end func(sc
 	defer func() { err = errors.Join(err, w.tearDown()) }()
 
 	build, finish := w.mode.network.build, w.finish
-	// A single node has no faults to end, so the run only waits until it is idle.
+	// An explored single node has its own way to start and to finish. It has no faults to end, so the run only
+	// waits until it is idle.
 	if w.mode.standalone {
 		build = func(w *world) error { return x.startNode(w, initial) }
 		finish = func() (time.Duration, error) { return 0, w.settle() }
@@ -175,7 +176,8 @@ func (x *Exploration) Execute(e Explorer, body func(*Cluster) error, end func(sc
 	w.record.end()
 	checks = w.local.checks.Finish(w.local.facts(took, unsettled))
 
-	// A later execution can reuse the decoded state, unless this one has modified a published state.
+	// Keep the decoded initial state for a later execution to reuse, unless this execution has modified a
+	// published cluster state.
 	corrupted := func(r check.Result) bool {
 		return r.Name == string(scenario.StatesImmutable) && r.Verdict == check.Failed
 	}

@@ -142,7 +142,8 @@ func (w *world) haltClock() time.Duration {
 	case <-w.early.halted:
 	case <-time.After(haltWait):
 	}
-	// The simulated clock cannot be read from outside, but events and progress reports have its time.
+	// The simulated clock cannot be read from outside the simulation. So use the time of the last event or of the
+	// last progress report, whichever is later.
 	lastEvent, _ := w.fileClock.Convert(w.record.end())
 	return max(lastEvent, time.Duration(w.early.lastTick.Load()))
 }

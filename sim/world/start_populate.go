@@ -105,9 +105,9 @@ func (inc *incarnation) create(c cluster.Command, exists func(*cluster.State) bo
 	return nil
 }
 
-// correctGroupID is called after a failed attempt to create a group. It makes the player forget the attempt's ID,
-// and register the group again if it exists after all. So every attempt gets the same ID, and the attempts do not
-// count as several groups of one name.
+// correctGroupID is called after a failed attempt to create a group. It makes the player forget the ID that the
+// attempt used. If the group exists after all, it registers the group with the player again. That way every
+// attempt gets the same ID, and the attempts do not count as several groups of one name.
 func (inc *incarnation) correctGroupID(proposed *cluster.Group) {
 	p := inc.m.w.player
 	p.IDs.ForgetGroup(proposed.Name, proposed.ID)
@@ -117,11 +117,12 @@ func (inc *incarnation) correctGroupID(proposed *cluster.Group) {
 	}
 }
 
-// unsettledWrites returns an error until each entry that a lost leader has left in the log is either
-// discarded, or applied on every node.
+// unsettledWrites returns an error while the outcome of an earlier write may still be open. A leader that was lost
+// can leave uncommitted entries in the Raft log. Each of them must be either discarded, or applied on every node.
 func (inc *incarnation) unsettledWrites() error {
 	sc := inc.m.cluster
-	// A read makes the new leader commit an entry of its own, and with it all earlier ones in its log.
+	// Read the groups, because a read makes the new leader commit an entry of its own. That also commits all
+	// earlier entries in its log.
 	if _, err := inc.node.Groups(sc.w.player.Context()); err != nil {
 		return err
 	}

@@ -33,7 +33,7 @@ func (h *Host) Dial(ctx context.Context, address string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	near, far := net.Pipe() // The caller gets a pipe, because that implements deadlines.
+	near, far := net.Pipe() // The caller gets the near end of a pipe, because net.Pipe implements deadlines.
 	far = h.own(far)
 	owned := h.own(socket)
 	// Write to the raw socket, because owned blocks while the host is paused. Bytes that are in flight have

@@ -5,8 +5,9 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// miscount counts the 429s of one group that are missing from its total_throttled because of one
-// registration lag of one node. lost counts those that the node did not count at all.
+// miscount counts the 429s of one group that are missing from its total_throttled because of one registration lag
+// of one node. That lag is the time from publishing a cluster state until all listeners have seen it. lost counts
+// the 429s that the node did not count at all.
 type miscount struct {
 	lag         *span
 	node, group string

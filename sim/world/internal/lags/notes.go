@@ -103,8 +103,8 @@ func (w wording) failures(f failedCounts) []result.Warning {
 	note := result.Warning{
 		Message: fmt.Sprintf("%s did not count %s of %s, because counting failed", nodes, count429s(f.lost), listNames(groups)),
 	}
-	// The subject links the note to the rows about one node and one group in the table of steps. A note about
-	// several nodes or groups gets no subject, and so refers to the whole table.
+	// Set the note's Subject, which links it to the rows about this node and group in the report's table of steps.
+	// A note about several nodes or groups gets no Subject, and so refers to the whole table.
 	if len(f.nodes) == 1 && len(names) == 1 {
 		note.Subject = steplog.MiscountSubject(nodes, names[0])
 	}

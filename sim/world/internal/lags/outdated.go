@@ -17,7 +17,7 @@ const notableAfter = 250 * time.Millisecond
 
 // limit has the settings of a group that decide whether a search is throttled. The zero value is no limit.
 type limit struct {
-	result.GroupLimit // Its Group is empty.
+	result.GroupLimit // The field Group is left empty.
 	monitored         bool
 }
 
@@ -68,8 +68,9 @@ type outdatedLimit struct {
 	span
 	node, group string
 	old         limit
-	// newer has the cluster's limit at the time of the first search in the span. If the limit differed at the
-	// last search, that is a second element. newer is nil if there was no search.
+	// newer has the limit that the node should have applied: the cluster's limit at the node's first search of the
+	// group in this period. If the cluster's limit was different at the last such search, that limit is a second
+	// element. newer is nil if there was no search.
 	newer []limit
 	// reason says why the node lags, or is "". It is looked up once, at the first search after the span has
 	// lasted for [notableAfter].

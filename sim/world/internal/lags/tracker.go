@@ -33,15 +33,15 @@ type Tracker struct {
 // progress says how far a node has applied the cluster's states.
 type progress struct {
 	name string
-	step probe.Step // The applier has reached this step last.
+	step probe.Step // step is the latest point in its code that the node's cluster state applier has reached.
 	// enforced is the state whose limits the node applies to searches. That is normally the state that it
 	// has published. notified is the latest state that all its listeners have seen.
 	enforced, notified *cluster.State
-	lag                *span // This is the current registration lag, or nil.
+	lag                *span // lag lasts from publishing a state until all listeners have seen it. It is nil otherwise.
 
 	// The keys are the IDs of groups.
 	outdated  map[string]*outdatedLimit
-	miscounts map[string]*miscount // only those of the current registration lag
+	miscounts map[string]*miscount // only those of the period in lag
 }
 
 // span is a period of time. Its end is zero while it lasts.
@@ -63,7 +63,7 @@ func New(switches wlm.Switches) *Tracker {
 	}
 }
 
-// SawStep must be called with each step that a running node reaches.
+// SawStep must be called each time that a running node reaches a [probe.Step], a named point in its code.
 func (t *Tracker) SawStep(e *probe.Event, node Node) {
 	switch e.Step {
 	case probe.ClusterProposed, probe.ApplierReceived, probe.ApplierPublished, probe.ApplierNotify,
@@ -128,7 +128,7 @@ func (t *Tracker) progressLocked(name string, published *cluster.State) *progres
 	return n
 }
 
-// advanceLocked handles a step of a node's applier.
+// advanceLocked updates a node's progress when its cluster state applier reaches step, a named point in its code.
 func (t *Tracker) advanceLocked(n *progress, step probe.Step, published *cluster.State) {
 	switch {
 	case step == probe.ApplierPublished:
@@ -139,8 +139,9 @@ func (t *Tracker) advanceLocked(n *progress, step probe.Step, published *cluster
 		if t.switches.Gate != wlm.GateListener || n.notified.Limited() {
 			t.enforceLocked(n, published)
 		}
-	// The applier reports one step between the publication and the first listener, which is the
-	// throttle's. This case skips that step. At any later step, the throttle's listener has started.
+	// Once the throttle's listener, which is the first, has started, the node enforces the published state. The
+	// applier reports one more step after ApplierPublished before it calls that listener. n.step is still the
+	// previous step, so this case skips that one step and matches all later ones.
 	case n.step != probe.ApplierPublished:
 		t.enforceLocked(n, published)
 	}

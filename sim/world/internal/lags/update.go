@@ -50,7 +50,8 @@ func (t *Tracker) limitChangedByLocked(c cluster.Command) (group string, wanted 
 	return group, wanted, wanted != t.limitIn(t.newest, group)
 }
 
-// endUpdatesLocked ends those pending updates of a group whose limit the newest state now has.
+// endUpdatesLocked ends each pending update of a group if the newest state now has the limit that the update
+// requested.
 func (t *Tracker) endUpdatesLocked(group string) {
 	newest := t.limitIn(t.newest, group)
 	for _, u := range t.pending[group] {
