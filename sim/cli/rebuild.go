@@ -124,7 +124,7 @@ func replaceBinary(self, built string) error {
 	if runtime.GOOS != "windows" {
 		return os.Rename(built, self)
 	}
-	// Windows can rename a running binary, but not overwrite it.
+	// Move the old binary aside first, because Windows can rename a running binary, but not overwrite it.
 	if err := os.Rename(self, self+".old"); err != nil {
 		return err
 	}

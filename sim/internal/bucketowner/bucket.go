@@ -10,7 +10,7 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// Syntax is the phrase as help texts and error messages show it.
+// Syntax is the phrase that names a bucket's owner, in the form that help texts and error messages show.
 const Syntax = "owner of GROUP"
 
 // Bucket names a shared bucket.

@@ -110,8 +110,9 @@ func (f *InjectedFailure) effect() string {
 	return "are affected"
 }
 
-// logInjected logs the start and the end of an injected failure, and marks them in the history. newest must not be
-// older than the report of the previous call.
+// logInjected logs the start and the end of an injected failure, and marks them in the history. newest is the
+// report of the node with the newest cluster state. That state must not be older than the state at the previous
+// call.
 func (n *narrator) logInjected(newest *Report) {
 	now := time.Now()
 	before, f := n.injected, newest.injectedAt(now)

@@ -89,7 +89,9 @@ func (n *narrator) logModes(newest *Report, after uint64) {
 			continue
 		}
 		n.logAndMark(change.describe(n.nodeSwitches))
-		for _, note := range NotEnforced(newest) { // This note would repeat the change, so mark it as logged.
+		// Mark the note that limits are not enforced as logged, because it would only repeat the line about the
+		// change.
+		for _, note := range NotEnforced(newest) {
 			n.loggedNotes[note] = true
 		}
 	}

@@ -56,13 +56,16 @@ func Narrate(ctx context.Context, n *node.Node, join []string, log func(string))
 		// Log the members only while this node sees the leader alive. A partitioned node considers all others dead,
 		// although the cluster has not removed them.
 		if membership := membershipOf(n); membership[leader] {
-			if last == nil { // others may have joined before the first poll
+			// The first time, list all members, because some may have joined before the first poll.
+			if last == nil {
 				log("the members are " + membership.String())
 			} else {
 				membership.dropUnmet(last)
 			}
 			view := "the cluster"
-			if leader != n.Name() { // A follower can consider a member dead although the leader does not.
+			// Say that this is only a follower's view, because it can consider a member dead although the leader
+			// does not.
+			if leader != n.Name() {
 				view = n.Name() + "'s view of the cluster"
 			}
 			for _, change := range membership.changesOfView(view, last) {
@@ -79,7 +82,7 @@ type startup struct {
 	join, voters []string
 	members      []gossip.Member // including the node itself
 	state        *cluster.State  // the cluster state that the node has published
-	holds        []probe.Step    // the steps at which a fault holds it
+	holds        []probe.Step    // the points in the node's code at which a [Hold] makes it wait
 }
 
 // startupOf returns what a node knows now. join has the addresses that it was told to join, if they are known.
@@ -103,8 +106,9 @@ func (s startup) waitsFor() string {
 			reached = append(reached, m.Name)
 		}
 	}
-	// Leave out the node's own address. Of the host names, only localhost is recognized as its own: any other name
-	// is resolved again at each attempt, and may later resolve to other nodes too.
+	// Leave the node's own address out of the --join addresses. The only host name that counts as the node's own is
+	// localhost. Any other name is resolved again at each attempt to join, and may later resolve to other nodes
+	// too.
 	others := slices.DeleteFunc(slices.Clone(s.join), func(seed string) bool {
 		return strings.Replace(seed, "localhost:", "127.0.0.1:", 1) == self.Address
 	})

@@ -17,16 +17,17 @@ type outdatedLog map[string]*outdatedSubject
 
 type outdatedSubject struct {
 	since  time.Time
-	logged outdatedLines // the zero value until the first line
+	logged outdatedLines // the lines as of the latest message; zero until one was logged
 }
 
-// outdatedLines has the two log lines about one subject. during says which nodes are outdated, and after says that
-// all nodes have caught up.
+// outdatedLines has the two log lines about one group, or about the injected failure. during says which nodes are
+// outdated, and after says that all nodes have caught up.
 type outdatedLines struct{ during, after string }
 
-// update takes the subjects on which nodes are outdated now, and returns the lines to log. A subject is logged once
-// it has lasted for outdatedAfter, and again whenever its text changes. The line that all nodes have caught up is
-// logged only after such an earlier line.
+// update returns the log lines that are due. outdated has an entry for each group or injected failure on which some
+// nodes are outdated now. The entry's line "during" is due once that has lasted for outdatedAfter, and again
+// whenever the entry's text changes. Its line "after" is due when the nodes have caught up, but only if "during"
+// was logged.
 func (l outdatedLog) update(outdated map[string]outdatedLines, now time.Time) (due []string) {
 	for key := range outdated {
 		if l[key] == nil {
@@ -53,7 +54,8 @@ func (l outdatedLog) update(outdated map[string]outdatedLines, now time.Time) (d
 // logOutdated logs the nodes that keep an outdated limit, a deleted group or an ended injected failure.
 func (n *narrator) logOutdated(s *Status) {
 	now, outdated := time.Now(), map[string]outdatedLines{}
-	hasStarted := func(name string) bool { return s.Node(name).State != Starting } // A starting node lacks groups anyway.
+	// Do not log that a starting node lacks a group, because such a node has not caught up with the cluster yet.
+	hasStarted := func(name string) bool { return s.Node(name).State != Starting }
 	for _, g := range s.Groups {
 		if g.Outdated == nil && !slices.ContainsFunc(g.Unpublished, hasStarted) {
 			continue

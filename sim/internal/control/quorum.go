@@ -31,9 +31,9 @@ func (c *Controller) newestVoters(s *Status) []string {
 		known.names = slices.Sorted(maps.Keys(leader.Voters))
 	}
 
-	// Suppose that one of two voters was removed, and the other has missed that change, although the rest of the
-	// cluster has stored it. The remaining voter then still needs both votes to be elected, so report its
-	// configuration.
+	// If there is no leader and only one voter is known, prefer that voter's own list of voters if it is longer.
+	// This happens if one of two voters was removed, and the remaining voter has missed that change, although other
+	// nodes have stored it. The remaining voter then still needs both votes to be elected.
 	if s.Leader == "" && len(known.names) == 1 {
 		if last := s.Node(known.names[0]); last != nil && last.Report != nil && len(last.Voters) > 1 {
 			known.names = slices.Sorted(maps.Keys(last.Voters))
@@ -113,7 +113,9 @@ func DescribeAbsentVoters(s *Status) string {
 	missing, active := english.Enumerate(s.missingVoters()), len(s.activeVoters())
 	others := "The other " + spelled(active)
 	if slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool { return !slices.Contains(s.Voters, n.Name) }) {
-		others += " voters" // Otherwise the number would seem to leave out nodes that are running.
+		// Some nodes are not voters, so add the noun. Otherwise the number would seem to leave out nodes that are
+		// running.
+		others += " voters"
 	}
 	switch {
 	case s.canElect():

@@ -51,7 +51,7 @@ func walkStruct(v reflect.Value, path string, visit func(Key) bool) {
 		case tag == "":
 			walkValue(value, path, visit)
 		case !visit(k):
-		// An action's options are keys of the step itself, so the path does not grow.
+		// Do not add the action's name to the path, because in the file its options are keys of the step itself.
 		case form == "action":
 			walkValue(value, path, visit)
 		default:
@@ -85,7 +85,8 @@ func NameOf(t reflect.Type, field reflect.StructField) string {
 		owner = "Step"
 	case "Named":
 		owner = "Request"
-	// Cluster and Link both embed Network, but engines treat their keys differently.
+	// Name a key of Network after the struct that embeds it, Cluster or Link, because engines treat the keys of
+	// those two differently.
 	case "Network":
 		owner = t.Name()
 	}

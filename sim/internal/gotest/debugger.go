@@ -9,7 +9,8 @@ import (
 
 var (
 	tracerLine = regexp.MustCompile(`(?m)^TracerPid:\s*(\d+)$`)
-	// Tools such as strace trace a process too, but have no breakpoints.
+	// debuggerName matches the process names of debuggers. Tools such as strace trace a process too, but have no
+	// breakpoints.
 	debuggerName = regexp.MustCompile(`^(dlv|gdb|lldb)`)
 )
 
@@ -17,13 +18,14 @@ var (
 // it assumes a debugger if the binary was built without optimizations, as debuggers do, and was not started by go
 // test.
 func UnderDebugger() bool {
-	status, _ := os.ReadFile("/proc/self/status") // Other systems have no such file.
+	status, _ := os.ReadFile("/proc/self/status") // Only Linux has this file. Elsewhere, status stays empty.
 	tracer := tracerLine.FindSubmatch(status)
 	if tracer == nil {
 		flags := strings.Fields(strings.ReplaceAll(Setting("-gcflags"), "=", " "))
 		return slices.Contains(flags, "-N") && testMainSource() == nil
 	}
-	// Without a tracer, the ID is 0, which no process has.
+	// Read the name of the process that traces this one. Without a tracer, its ID is 0, which no process has, so
+	// the name stays empty.
 	name, _ := os.ReadFile("/proc/" + string(tracer[1]) + "/comm")
 	return debuggerName.Match(name)
 }

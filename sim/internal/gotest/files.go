@@ -9,8 +9,8 @@ import (
 // filesPackage is the import path that the go command makes up for the files on its command line.
 const filesPackage = "command-line-arguments"
 
-// filesVariable is the environment variable that passes the named files on to a rebuilt test binary.
-// They are separated by slashes, which no file name contains.
+// filesVariable is the environment variable that tells a rebuilt test binary which Go files the original go test
+// command named in place of a package. The names are separated by slashes, which no file name contains.
 const filesVariable = "WLMSIM_NAMED_FILES"
 
 // Targets returns the arguments that select this binary's code for a go command in its directory: its
@@ -30,7 +30,7 @@ func Targets() (args []string, exact bool) {
 	return []string{"."}, false
 }
 
-// Target returns [Targets] for a replay command.
+// Target returns the arguments of [Targets] as one string, for the end of a go test command that replays a failure.
 func Target() string {
 	args, _ := Targets()
 	return strings.Join(args, " ")

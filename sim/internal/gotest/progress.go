@@ -13,10 +13,11 @@ const ProgressInterval = 15 * time.Second
 // Progress decides when a long search through schedules logs that it is still running. The zero value never does.
 type Progress struct{ next time.Time }
 
-// NewProgress returns the Progress of a search that began at the given time. Without -v, it is the zero value:
-// go test would hold the lines back, and then print them in front of a failure.
+// NewProgress returns the Progress of a search through schedules that began at the given time. Without -v, it
+// returns the zero value, which logs nothing. The reason is that go test would hold the lines back, and then print
+// them in front of a failure.
 func NewProgress(began time.Time) Progress {
-	// testing.Verbose would panic in a program that is no test.
+	// Read the flag directly, because testing.Verbose would panic in a program that is not a test.
 	if v := testFlag("v"); v == "" || v == "false" {
 		return Progress{}
 	}

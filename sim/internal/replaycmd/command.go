@@ -44,8 +44,8 @@ func (c Command) String() string { return result.Command(c.Args()...) }
 type Schedules struct {
 	Only        *string // the one schedule to execute
 	Max         int
-	Preemptions *int // negative for any number
-	Anywhere    *int // negative for any number
+	Preemptions *int // --preemptions; nil if not set, and negative for no bound
+	Anywhere    *int // --preemptions-anywhere; nil if not set, and negative for no bound
 }
 
 // Flags returns the flags of `wlmsim explore` that make the selection.

@@ -9,7 +9,7 @@ import (
 // A Mark is the character that begins a part of a name.
 type Mark string
 
-// These are the marks of the grammar.
+// These marks separate the parts of a search's name, as in "web-17.2#3/1@far". The package comment has the grammar.
 const (
 	NumberMark Mark = "-" // before the number of a load's request
 	retryMark  Mark = "." // before the number of an attempt

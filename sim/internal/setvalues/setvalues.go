@@ -30,7 +30,7 @@ func Split(list string) (all []string) {
 	return append(all, strings.TrimSpace(list[from:]))
 }
 
-// maxCombinations is the most that one command may compare.
+// maxCombinations is the largest number of combinations of --set values that one command may compare.
 const maxCombinations = 1000
 
 // Combinations returns each way to take one item from every list. The last list varies fastest. It

@@ -18,7 +18,7 @@ const windows = "windows"
 func Quote(goos, word string) string {
 	plain := "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./=:+"
 	if goos != windows {
-		plain += ",@" // These are operators in PowerShell.
+		plain += ",@" // On Windows these need quotes, because they are operators in PowerShell.
 	}
 	if word != "" && strings.Trim(word, plain) == "" {
 		return word

@@ -38,7 +38,8 @@ var (
 		`debug|embed|encoding|errors|expvar|flag|fmt|go|hash|html|image|index|internal|io|iter|log|` +
 		`maps|math|mime|net|os|path|plugin|reflect|regexp|runtime|` +
 		`slices|sort|strconv|strings|sync|syscall|testing|text|time|unicode|unique|uuid|vendor|weak)(/|$)`)
-	// nodeLibrary matches the libraries that call into a simulated node, or in which one waits.
+	// nodeLibrary matches the third-party libraries that call into a simulated node's code, or in which a node's
+	// goroutines wait.
 	nodeLibrary = regexp.MustCompile(`^(go\.etcd\.io/bbolt|github\.com/(hashicorp/(raft|raft-boltdb|memberlist|yamux|` +
 		`go-hclog|go-metrics|go-msgpack)|armon/go-metrics|` +
 		`go-json-experiment/json|goccy/go-yaml|expr-lang/expr|anishathalye/porcupine))(/|$)`)

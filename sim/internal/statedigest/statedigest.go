@@ -15,7 +15,7 @@ import (
 func Of(state *cluster.State) string {
 	var text bytes.Buffer
 	if cluster.EncodeState(&text, state) != nil {
-		return "" // the replica reports this when it takes a snapshot
+		return "" // The error is dropped here. The Raft replica reports it when it takes a snapshot.
 	}
 	// Skip the first line, which has the version, the injected failure and the cluster ID. Of those, only the
 	// injected failure is added to the digest.

@@ -56,8 +56,9 @@ func (s *States) Add(state *cluster.State) {
 	s.watched = append(s.watched, watchedState{state, state.Version(), fields})
 }
 
-// record returns the parts of a field. previous has the field's parts in the previous version. A command changes
-// only some entries of a list, so the parts of the unchanged entries at the start and the end are reused.
+// record returns a [part] for each entry of a state's field that is a list, or one part for any other field.
+// previous has the field's parts in the previous state. A command changes only some entries of a list, so the parts
+// of the unchanged entries at the start and the end are reused.
 func record(field reflect.Value, previous []*part) []*part {
 	n := countParts(field)
 	shorter := min(n, len(previous))
@@ -95,7 +96,7 @@ func partAt(field reflect.Value, i int) reflect.Value {
 
 // Change describes the oldest state that has changed since it was added, or returns "".
 func (s *States) Change() string {
-	s.passes++ // Every entry must be read again.
+	s.passes++ // This outdates every part's intactIn, so that all parts are read again.
 	for i := 0; i < len(s.watched) && s.change == ""; i++ {
 		old := s.watched[i]
 		contents := reflect.ValueOf(old.state).Elem()

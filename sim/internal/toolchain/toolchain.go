@@ -112,9 +112,9 @@ func (t *Toolchain) Patch(dir string) (err error) {
 	return nil
 }
 
-// dropHooks writes a new overlay without the hooks of package interleave, after the full overlay has turned out
-// not to fit the toolchain. reason is the error that showed this. dropHooks fails if the hooks were already
-// dropped, or if the smaller overlay does not fit either.
+// dropHooks writes a new overlay (the patched files of the standard library) without the hooks of package
+// interleave, after the full overlay has turned out not to fit the toolchain. reason is the error that showed this.
+// dropHooks fails if the hooks were already dropped, or if the smaller overlay does not fit either.
 func (t *Toolchain) dropHooks(dir string, reason error) error {
 	if t.NoHooks != nil {
 		return unsupported(reason)

@@ -29,7 +29,8 @@ type Draw struct {
 	InEntry bool
 	// Decided is true if the run got far enough to show whether the entry's check holds.
 	Decided bool
-	// Tried is true if Decided is, and the fault that the key belongs to had an effect in the run.
+	// Tried is true if the run really tested the drawn value: Decided is true, and the fault whose time or node was
+	// drawn had an effect in the run.
 	Tried bool
 }
 
@@ -128,7 +129,7 @@ func (k *Key) Describe() string {
 	return text
 }
 
-// DescribeCoverage says what the runs of a key from [Coverage] have tried.
+// DescribeCoverage says which times or nodes the runs have tried for the key. The key must come from [Coverage].
 func (k *Key) DescribeCoverage() string {
 	if k.Range == nil {
 		return k.countByNode()

@@ -6,21 +6,22 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// maxChance is the significance level of [Key.Window]: the highest probability with which a time that has nothing
-// to do with a failure still gets a window.
+// maxChance is the significance level of [Key.Window]. If a drawn time has nothing to do with a failure, this is
+// the highest probability that the failure still seems confined to a narrow span of that time.
 const maxChance = 0.01
 
 // Window is the span from the lowest to the highest time that the runs of an entry have drawn.
 type Window struct {
 	Min, Max scenario.Duration
 	Tried    int // all runs that tried a time in the span
-	InEntry  int // those of them that are in the entry
+	InEntry  int // how many of those runs had the problem, and so are in the [Entry]
 }
 
 // Window returns the span of the times that the entry's runs drew, and whether it is too narrow to be chance. Any
-// set of runs has some span, so the test is how likely as many runs, picked at random, would lie as close together.
-// For example, among 20 runs, three are neighbours with a probability of 1 in 63, which is above maxChance, so they
-// get no window. For four neighbours it is 1 in 285, so they get one.
+// set of runs has some span, so Window computes how likely it is that the same number of runs, picked at random,
+// would lie as close together. For example, sort 20 runs by their times. Three random runs are neighbours with a
+// probability of 1 in 63. That is above maxChance, so ok is false for three neighbours. For four neighbours the
+// probability is 1 in 285, so ok is true.
 //
 // If the key's fault had no effect in some runs, there are two tests, each at half of maxChance. The first test
 // leaves those runs out, since their failures have another cause. The second includes them, because they can be

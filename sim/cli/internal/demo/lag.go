@@ -16,10 +16,11 @@ import (
 const (
 	lagLimit    = 1
 	lagSearches = 3
-	// holdPath is the route that makes a node wait just before it creates a new group's counters, at the end of the
-	// registration lag. The lag's first step, applier.published, would not do: every change of the cluster state
-	// reaches that step. This step also reports the new group's ID, which the demo needs while the request to
-	// create the group is still waiting.
+	// holdPath is the route that makes a node wait just before it creates a new group's counters. That is the end
+	// of the registration lag, in which searches already see the group but its counters do not exist yet. Waiting
+	// at the lag's start, applier.published, would not do, because every change of the cluster state passes there.
+	// The chosen point also reports the new group's ID, which the demo needs while the request to create the group
+	// is still waiting.
 	holdPath = "/_wlmsim/holds/" + string(probe.MapWriteBegin)
 )
 
@@ -88,7 +89,8 @@ func (n node) searchInLag(ctx context.Context, b *burst) (err error) {
 	return errors.Join(<-created, err)
 }
 
-// awaitHeld waits until the node has reached the hold, and returns the ID of the group that it registers.
+// awaitHeld returns once the node is waiting at the point that [holdPath] names. The result is the ID of the group
+// whose counters the node is about to create.
 func (n node) awaitHeld(ctx context.Context) (group string, err error) {
 	for {
 		var hold struct {

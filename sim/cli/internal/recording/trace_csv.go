@@ -66,8 +66,9 @@ func timeCells(s *search) (takes, duration string) {
 
 	switch {
 	case measured && (s.response.Partial || s.delayed):
-		// Give the time to every shard. The cell "duration" would make only one shard slow, and in the replay the
-		// fault may or may not hit that shard.
+		// A fault may have affected this search, so write its measured time as "takes", the service time of every
+		// shard. The cell "duration" would make only one shard slow, and in the replay the fault may or may not hit
+		// that shard.
 		takes = timeCell(s.perShard(measuredTime))
 	case measured:
 		duration = timeCell(measuredTime)

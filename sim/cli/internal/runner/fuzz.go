@@ -236,7 +236,8 @@ func (z *fuzzer) report(finished outcome) error {
 	named := false
 	for _, r := range finished.kept {
 		one := *r
-		if named { // Each test gets a report of its own, but one of them is enough to name the build.
+		// Name the build only once, although each test gets a report of its own.
+		if named {
 			one.Build = ""
 		}
 		named = named || one.Build != ""

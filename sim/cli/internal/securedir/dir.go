@@ -146,7 +146,8 @@ func (d *Dir) Close() error {
 func (d *Dir) restore() error {
 	versions := append([]string{current}, d.usersFile().backupIDs()...)
 	own := slices.IndexFunc(versions, d.wroteVersion)
-	if own < 0 { // This start's files are gone, because a later start has committed its own.
+	// Restore nothing if this start's files are gone, which means that a later start has committed its own files.
+	if own < 0 {
 		return nil
 	}
 
