@@ -28,7 +28,8 @@ type bucketLabel struct {
 }
 
 func (l bucketLabel) String() string {
-	// A faulty node can use one bucket for several limits, such as for a user and for a role of the same name.
+	// Collect a name for each limit that has used the bucket. There can be several, because a buggy node can use
+	// one bucket for several limits, such as for a user and for a role of the same name.
 	var names []string
 	for space, pairs := range l.requests.spaces {
 		if first, has := pairs.principalOf[l.hash]; has && space.incarnation == l.coordinator {

@@ -50,8 +50,8 @@ func (c *countersAddUp) Observe(e *history.Event) {
 			c.throttledTotal[incarnationOf(e)]--
 			delete(c.throttledNow, r)
 		}
-	// A search that another search started, such as a terms lookup, has no response event. Its
-	// entry is therefore deleted only when a later search with the same name starts.
+	// Forget a search when its client gets the response, or when a later search with the same name starts. The
+	// second case is needed because a nested search, such as a terms lookup, has no response event.
 	case history.RequestAnswered, probe.CoordinatorRead:
 		delete(c.throttledNow, r)
 	}

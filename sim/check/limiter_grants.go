@@ -39,9 +39,10 @@ type visibleStates struct {
 	notifiedAt                time.Duration
 }
 
-// oldestInForce returns the oldest cluster state version whose limit may justify a grant that is reported now. A
-// grant is reported a few steps after it was made. So if the listeners have seen a new version at this very
-// timestamp, the version before it still counts.
+// oldestInForce returns the oldest cluster state version whose limit may justify a grant that is reported now. That
+// is normally the latest version that the node's listeners have seen. But the event of a grant comes shortly after
+// the grant itself. So if the listeners have seen a new version at this very timestamp, the result is the version
+// that they had seen before.
 func (s *visibleStates) oldestInForce(now time.Duration) uint64 {
 	if now > s.notifiedAt {
 		return s.notified

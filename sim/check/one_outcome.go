@@ -169,8 +169,9 @@ func (c *oneOutcome) checkFinal(name incarnation, final *Incarnation) {
 		outcomes[failed] += o.Failed + o.Cancelled
 	}
 
-	// The coordinator may report more outcomes than the number of searches that it started. While
-	// it shuts down, it counts new searches as failed without starting them.
+	// Require one outcome for each search that the coordinator started, and allow one more for each search that was
+	// sent to it but never started. While a coordinator shuts down, it counts new searches as failed without
+	// starting them.
 	total := outcomes[completed] + outcomes[throttled] + outcomes[failed]
 	notStarted := c.neverStarted[final.Node]
 	if total < t.started || total > t.started+notStarted {

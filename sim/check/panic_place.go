@@ -24,7 +24,8 @@ func panickedIn(stack string) string {
 	}
 	place := slices.IndexFunc(frames, func(f runtime.Frame) bool { return stackframe.OriginOf(f) == stackframe.User })
 	if place < 0 {
-		// A plugin in a versioned or replaced module counts as a library.
+		// Fall back to the innermost line in a library that the user has chosen. The user's own plugin counts as a
+		// library if it is in a versioned or replaced module.
 		place = slices.IndexFunc(frames, func(f runtime.Frame) bool { return stackframe.OriginOf(f).IsUsers() })
 	}
 	if place > 0 {

@@ -22,9 +22,9 @@ type rejectionKept struct {
 	faults    counterFaults
 }
 
-// throttledSearch is a search that the throttle has rejected and that has not ended. In certain
-// situations, a known bug of OpenSearch lets such a search run anyway. open lists those that held
-// for this search.
+// throttledSearch is a search that the throttle has rejected and that has not ended. In certain situations, a known
+// bug of OpenSearch lets such a search run anyway. The field open lists the situations that held for this search;
+// see [Window].
 type throttledSearch struct {
 	open []Window
 	// changes is the value of [counterMap.changes] when the node looked up the statistics counters
@@ -76,8 +76,8 @@ func (c *rejectionKept) Observe(e *history.Event) {
 		c.maps[incarnationOf(e)] = m
 	case history.FaultBegin, history.FaultEnd:
 		c.faults.observe(e)
-	// A terms lookup has no response event, so an earlier one with the same name may still have an
-	// entry.
+	// A search begins, so forget any earlier search with the same name. A terms lookup has no response event, so
+	// its entry can remain after it has ended.
 	case probe.CoordinatorRead:
 		delete(c.throttled, r)
 	case probe.Rejected:
@@ -93,8 +93,8 @@ func (c *rejectionKept) Observe(e *history.Event) {
 		switch {
 		case !known:
 			return
-		// e.Detail names the group whose counter was increased. So counting worked, and the known
-		// bugs that need a failed count do not apply.
+		// The node has counted the search, for the group in e.Detail. So clear the open windows (see [Window]): the
+		// known bugs that let a throttled search run need a failed count.
 		case e.Detail != "":
 			search.open = nil
 		default:

@@ -68,9 +68,11 @@ func (c *statesEqual) Finish(f *Facts) Result {
 		c.notChecked("the nodes' states were not read")
 	case f.Settle == nil:
 		c.notChecked("the run did not wait for the cluster to settle")
-	case len(f.States) == 1 && c.exercised: // The few comparisons made during the run do not justify a pass.
+	// Some states were compared during the run, but those few comparisons do not justify a pass without the final
+	// comparison, which needs two nodes.
+	case len(f.States) == 1 && c.exercised:
 		c.notChecked("only one node is left")
-	case len(f.States) == 1: // There is nothing to compare, so the check is idle.
+	case len(f.States) == 1: // There is nothing to compare; see [Result.Idle].
 	case f.Settle.Err != nil:
 		c.inconclusive("the cluster did not settle, so its states may differ: %v", f.Settle.Err)
 	default:

@@ -42,7 +42,7 @@ func same(a, b Event) bool {
 	if a.Fault.Kind == "" || b.Fault.Kind == "" {
 		a.Fault = b.Fault
 	}
-	a.Values = b.Values // Detail has the same facts.
+	a.Values = b.Values // Ignore Values, because Detail has the same facts as text.
 	return a == b
 }
 

@@ -13,8 +13,8 @@ import (
 // caller must check that writing the event gives the same line.
 type plainLine struct{ rest string }
 
-// parsePlain returns the event of a line that [plainLine] understands, and the value of its key "life". For any
-// other line, the result is wrong or incomplete.
+// parsePlain returns the event of a line that [plainLine] understands. It also returns the value of the key "life",
+// the former name of "incarnation". For any other line, the result is wrong or incomplete.
 func parsePlain(line []byte) (e Event, life int) {
 	p := plainLine{string(line)}
 	e.At = time.Duration(p.number(`{"at":`))
@@ -28,7 +28,9 @@ func parsePlain(line []byte) (e Event, life int) {
 	e.Listener = p.text(`,"listener":"`)
 	e.Version = uint64(p.number(`,"version":`))
 	if bucket := p.text(`,"bucket":"`); bucket != "" {
-		e.Bucket, _ = strconv.ParseUint(bucket, 16, 64) // The caller's check reports an error.
+		// Ignore the error. The caller notices a bad value when it checks that writing the event gives the same
+		// line.
+		e.Bucket, _ = strconv.ParseUint(bucket, 16, 64)
 	}
 	e.Held = int(p.number(`,"held":`))
 	e.Limit = int(p.number(`,"limit":`))
@@ -53,6 +55,7 @@ func (p *plainLine) number(key string) int64 {
 		return 0
 	}
 	p.rest = strings.TrimLeft(rest, "0123456789")
-	value, _ := strconv.ParseInt(rest[:len(rest)-len(p.rest)], 10, 64) // The caller's check reports an error.
+	// Ignore the error. The caller notices a bad value when it checks that writing the event gives the same line.
+	value, _ := strconv.ParseInt(rest[:len(rest)-len(p.rest)], 10, 64)
 	return value
 }

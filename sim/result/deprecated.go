@@ -6,14 +6,14 @@ import "cmp"
 // from the current ones, which new code should read instead.
 type Legacy struct {
 	Scenario       string    // About, or else the name of the file
-	VirtualSeconds float64   // SimulatedSeconds
-	LatencyMS      LatencyMS // Searches.Latency; in a migrated result, that of all searches
+	VirtualSeconds float64   // the same as Result.SimulatedSeconds
+	LatencyMS      LatencyMS // the same as Searches.Latency; if [Result.Migrated], the latency of all searches
 
 	Strategy  string    // "random" if Exploration.Drawn, else "dfs"
-	Schedules int       // Exploration.Schedules
-	Pruned    int       // 0, except in a migrated result
-	Complete  bool      // Exploration.Complete
-	Outcomes  []Outcome // Exploration.Outcomes
+	Schedules int       // the same as Exploration.Schedules
+	Pruned    int       // 0, unless the result was read from format 1
+	Complete  bool      // the same as Exploration.Complete
+	Outcomes  []Outcome // the same as Exploration.Outcomes
 }
 
 // deriveLegacy fills r.Legacy from the current fields. It keeps the values that cannot be derived, which only a

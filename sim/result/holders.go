@@ -62,7 +62,7 @@ type Holder struct {
 	Name        string  `json:"name"`
 	Permits     float64 `json:"permits"`                 // mean number of permits held
 	Share       float64 `json:"share"`                   // this holder's fraction of all held permits
-	Longest     float64 `json:"longest"`                 // longest time that it held a permit, in seconds, up to the next fault
+	Longest     float64 `json:"longest"`                 // longest time that it held a permit, in seconds; time after the start of a later fault does not count
 	RetryShare  float64 `json:"retry_share,omitempty"`   // fraction of its permits held by retries
 	GaveUpShare float64 `json:"gave_up_share,omitempty"` // fraction of its permits whose clients had disconnected
 	Waits       []Wait  `json:"waits,omitempty"`         // what its searches waited for, the most common wait first
@@ -97,11 +97,11 @@ const (
 	WaitSlow   WaitKind = "slow"   // A shard search has outlasted its service time, because of "delay: shards".
 	WaitSilent WaitKind = "silent" // A node is paused, or a message from or to it is overdue.
 	WaitRemote WaitKind = "remote" // Only a remote cluster is still working on the search.
-	WaitHold   WaitKind = "hold"   // A delay step keeps the search at a named step.
+	WaitHold   WaitKind = "hold"   // A "delay" fault has stopped the search at a point in a node's code.
 	WaitEnded  WaitKind = "ended"  // The search has ended, but the bucket's owner still counts its permit.
 
 	// WaitBacklog means that the search piled up with others on its coordinator before it had a permit, because the
-	// coordinator was paused or delayed searches at a named step. Those searches then requested their permits all
-	// at once.
+	// coordinator was paused, or a "delay" fault stopped searches at a point in its code. Those searches then
+	// requested their permits all at once.
 	WaitBacklog WaitKind = "backlog"
 )

@@ -12,7 +12,7 @@ type KnownBug struct {
 	Sentence   string   // the bug in plain words, from [check.DescribeBug]
 	Invariants []string // the names of the invariants that the bug has violated
 	Schedules  []string // the explored schedules in which it has violated them; nil for a run
-	Provoked   bool     // true if fast failure detection may have provoked the bug
+	Provoked   bool     // true if the bug is among [check.Result.FastDetectionBugs]
 }
 
 // KnownBugs returns each known bug that the result has reproduced, once, in the order of the checks. A failure

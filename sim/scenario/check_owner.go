@@ -12,7 +12,8 @@ import (
 func (c *checker) nodeOrOwner(path, name string, words ...string) {
 	bucket, namesOwner := bucketowner.Parse(name)
 	switch {
-	case slices.Contains(words, name): // A remote cluster can have the alias "owner".
+	// Accept the keywords first, because they can include a remote cluster's alias, which can be "owner".
+	case slices.Contains(words, name):
 	case name == "owner" || name == "owner of":
 		c.errorAt(path, "the owner of which bucket? Write %q", bucketowner.Syntax)
 	case !namesOwner:

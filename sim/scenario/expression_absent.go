@@ -129,12 +129,12 @@ func (p *Program) holdsOnlyWhilePending(id string, vars map[string]any) bool {
 // rather than an error, if search a got a 429 and so has no shard counts.
 type guards map[*ast.Node]func(value any) error
 
-// addField adds a run-time check to a field access such as a.took. The check returns an [Absent]
-// error if the field has no value, for example because request a is still pending.
+// addField adds a run-time check to a field access such as a.took. The check returns an [Absent] error if the field
+// has no value, for example because request a is still pending.
 //
-// observedErrors lists the requests whose error explore.observe reads. If such a get_stats request could not read
-// the node's counters, they are 0 instead of absent. The observed error already shows the failure next to them,
-// and example files from earlier releases expect the 0.
+// observedErrors lists the IDs of the requests for which an expression of explore.observe reads ID.error. If such a
+// request is a get_stats that could not read the node's counters, the counters are 0 instead of absent. The
+// observed error already shows the failure next to them, and example files from earlier releases expect the 0.
 func (g guards) addField(n *ast.MemberNode, observedErrors []string) {
 	if of, ok := n.Node.(*ast.MemberNode); ok && !n.Optional && of.Type() == reflect.TypeFor[*Latency]() {
 		g.addLatency(of)

@@ -31,8 +31,8 @@ var resultExtent = extent{items: 8, each: 2}
 
 // checkCost returns an error if an expression could take too much memory or time.
 func checkCost(text string) error {
-	// Without brackets or semicolons there are no loops, calls or let variables, so nothing can
-	// multiply the cost.
+	// Skip the estimate for a text without brackets or semicolons. It has no loops, calls or let variables, so
+	// nothing can multiply the cost.
 	if !strings.ContainsAny(text, "([{;") {
 		return nil
 	}
@@ -177,7 +177,9 @@ func (c *costEstimator) builtin(n *ast.BuiltinNode) extent {
 	if len(n.Arguments) < 2 {
 		e := c.sum(n.Arguments)
 		if n.Name == "toJSON" || n.Name == "toBase64" {
-			e.each *= 2 // Encoding lengthens a text, so nested calls can grow exponentially.
+			// Assume that encoding doubles the size of a value. Encoding lengthens a text, so nested calls can grow
+			// exponentially.
+			e.each *= 2
 		}
 		return e
 	}

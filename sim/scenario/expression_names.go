@@ -312,7 +312,8 @@ func (r *resolver) status(node *ast.Node) {
 // name, such as took, to that field of the response.
 func (r *resolver) identifier(node *ast.Node, n *ast.IdentifierNode) {
 	if share, ok := strings.CutSuffix(n.Value, "%"); ok {
-		value, err := strconv.ParseFloat(share+"e-2", 64) // Parsing and then dividing by 100 would round twice.
+		// Divide by 100 by appending an exponent. Parsing and then dividing would round twice.
+		value, err := strconv.ParseFloat(share+"e-2", 64)
 		if err != nil {
 			r.errorAt(n, "%q is not a percentage", n.Value)
 		}

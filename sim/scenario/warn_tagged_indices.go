@@ -50,7 +50,8 @@ func (f *File) searchContexts() searchContexts {
 	for _, a := range actions {
 		switch {
 		case a.Search != nil && a.Search.Scroll > 0:
-			// If a scroll names no index, the rules' patterns are ignored for its pages.
+			// If a scroll names no index, record anyIndex, because the rules' index patterns are ignored for its
+			// pages.
 			c.indices[a.ID()] = cmp.Or(a.Search.Index, anyIndex)
 		case a.OpenPit == nil:
 		case createsIndex, strings.Contains(a.OpenPit.Index, ":"), f.RemoteOf(a.OpenPit.Via) != "":

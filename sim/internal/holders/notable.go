@@ -46,8 +46,8 @@ func findStuck(b *result.FullBucket, named []result.Wait) (holder int, stuck res
 				return other.Kind == w.Kind && (other.Detail == w.Detail || w.Kind == result.WaitQueue)
 			}
 			held := h.Permits * w.Share
-			// A wait for a remote cluster is ordinary too, unless it is long. If the largest holder keeps
-			// its permits for up to 1 s, a remote search counts as stuck from 2 s.
+			// Skip ordinary work. A wait for a remote cluster counts as ordinary work too, unless its permits are
+			// held at least twice as long as those of the holder with the most permits.
 			ordinary := w.Kind == result.WaitWork || w.Kind == result.WaitRemote && w.Longest < 2*b.Holders[0].Longest
 			// Ignore a rare wait if it hardly prolongs its permits. Suppose that 5% of a holder's permits are seen
 			// in a queue, and are held for up to 1.1 s, while those with its most common wait are held for up to 1

@@ -22,7 +22,7 @@ type poolKey struct {
 // or partial only for the last pool.
 type poolTally struct {
 	requests, lastInspected int
-	harmed                  counts // number of harmed searches, by the pool's node
+	harmed                  counts // searches that ended with a 429 or a partial result, by the pool's node
 	rejected, partial       int
 	latest                  time.Duration // scenario time of the last response that counts in rejected or partial
 	// rejectedAt has the times of the responses that count in rejected, and harmedAt the times of those that count
@@ -209,7 +209,8 @@ func (p *poolTally) describe(why poolCause) string {
 	if why.fault != "" {
 		full += " (" + why.fault + ")"
 	}
-	if len(p.harmed) > len(nodes) { // The count of 429s includes the nodes that mainNodes leaves out.
+	// Say so if mainNodes has left out some nodes, because the explanation's count includes their 429s.
+	if len(p.harmed) > len(nodes) {
 		full += ", and others less often"
 	}
 	return paragraph(full+".", p.describeThreads(why.holder), p.describeHarm())
@@ -230,8 +231,8 @@ func (p *poolTally) describeThreads(holder string) string {
 }
 
 // describeHarm returns a sentence about the searches that got only partial results, or "" if the pools caused only
-// 429s. If every harmed search was later rejected by another pool too, and so counts for that pool (see
-// [poolTally]), the sentence says that instead.
+// 429s. A search that several pools have rejected counts for the last of them; see [poolTally]. If that leaves this
+// tally with neither 429s nor partial results, the sentence says that its searches count for another pool.
 func (p *poolTally) describeHarm() string {
 	switch {
 	case p.partial > 0 && p.rejected > 0:

@@ -26,8 +26,9 @@ func stallBetween(f finding, first, last time.Time) stall {
 	return stall{finding: f, first: first, last: last, lasted: last.Sub(first)}
 }
 
-// extend records that an inspection has found the same wait again. before is the time of the previous inspection.
-// The time since then counts as waiting only if the previous inspection found this wait too.
+// extend records that an [inspection] at the time now has found the search in the same wait again. before is the
+// time of the previous inspection. The time between the two counts as waiting only if the previous inspection found
+// this wait too.
 func (s *stall) extend(before, now time.Time) {
 	if !s.last.Before(before) {
 		s.lasted += now.Sub(s.last)
@@ -35,10 +36,12 @@ func (s *stall) extend(before, now time.Time) {
 	s.last = now
 }
 
-// isMinor reports whether the stall is due to a fault that accounts for only a small part of a permit's age, which
-// is how long the permit has been held. There are two such cases. In the first, the fault delays a request only
-// briefly. A search of many shards can meet that delay many times, so the time for which it was seen waiting must
-// be short too. In the second, the permit is being released, and the wait began only just before that.
+// isMinor reports whether the [stall] is due to a fault that accounts for only a small part of a permit's age,
+// which is how long the permit has been held. There are two such cases:
+//
+//   - The fault can delay a request only briefly, and the search was seen waiting only briefly. The second
+//     condition is needed because a search of many shards can meet a brief delay many times.
+//   - The permit is being released, and the wait began only just before the release.
 func (s *stall) isMinor(age time.Duration, now time.Time, stillHeld bool) bool {
 	short := s.maxDelay > 0 && isSmallPart(max(s.maxDelay, s.lasted), age)
 	late := !stillHeld && isSmallPart(now.Sub(s.notBefore), age)
@@ -91,7 +94,7 @@ func (p *permit) explain(found finding, now time.Time) finding {
 	case unexplained && previous.kind == result.WaitSilent:
 		previous.extend(before, now)
 	case (aftermath || minor) && mostlyStalled:
-		// The earlier wait remains the explanation.
+		// Keep attributing the permit to the earlier wait, which accounts for most of its age.
 	case ordinary:
 		return found
 	default:
@@ -106,11 +109,11 @@ func (p *permit) explain(found finding, now time.Time) finding {
 // quadratic time.
 const creditPerAttempt = 32
 
-// Resuming must be called just before the end of a pause or a hold. fault is the wait that the pause or hold has
-// caused, and since is when it began. Resuming records which of the searches that fault.Node coordinates are
-// stalled by it.
+// Resuming must be called just before the end of a pause, or of a hold, which is a fault that stops searches at a
+// [probe.Step]. fault is the wait that the pause or hold has caused, and since is when it began. Resuming records
+// which of the searches that fault.Node coordinates have been kept waiting by it.
 //
-// The inspection at a 429 would come too late for that. A paused coordinator throttles nothing until it resumes,
+// The [inspection] at a 429 would come too late for that. A paused coordinator throttles nothing until it resumes,
 // and by then every search seems to be doing ordinary work.
 func (t *Tracker) Resuming(fault Wait, since time.Time) {
 	if t == nil {
@@ -172,7 +175,8 @@ func (t *Tracker) beginLook(node string) (i *inspection, attempts []string) {
 	return i, attempts
 }
 
-// requestsHeldAt returns the IDs of the requests that have a search which is stopped at the hold's step and node.
+// requestsHeldAt returns the IDs of the requests that have a search with the wait hold. That is a
+// [result.WaitHold], in which a fault has stopped the search at one point in one node's code.
 func requestsHeldAt(hold Wait, view Cluster) (ids []string) {
 	view.Waits(nil, func(search string, wait func(coordinator string) Wait) {
 		if wait(hold.Node) == hold {

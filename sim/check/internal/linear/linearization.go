@@ -36,9 +36,11 @@ type linearization struct {
 	resultOf []*readResult              // This has the result of each read, by its index in history.
 	writes   map[revision][]int         // These are the indices of the writes that can produce each revision.
 
-	placed   []byte                      // This is a bit set of indices into history.
-	required int                         // This counts the unplaced operations whose outcome is known.
-	deadEnds map[string][]*cluster.Group // For a value of placed, these states lead to no valid order.
+	placed   []byte // This is a bit set of indices into history.
+	required int    // This counts the unplaced operations whose outcome is known.
+	// deadEnds caches failed searches. Its key is a value of placed. The entry has the states of the group from
+	// which the remaining operations have no valid order.
+	deadEnds map[string][]*cluster.Group
 }
 
 // readResult is a state of the group that reads have seen. All reads that saw the same state share one readResult.

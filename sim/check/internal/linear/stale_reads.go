@@ -32,8 +32,8 @@ func initialAbsence() *GroupOperation {
 
 // anyIsStale is [hasStaleRead] for the reads of one revision, given the writes that can produce it.
 func anyIsStale(history []GroupOperation, reads, writes []*GroupOperation) bool {
-	// If only one write can produce the revision, that write had taken effect by the time the first of the reads
-	// returned.
+	// firstSeen is a time by which the revision had certainly been produced. If only one write can produce the
+	// revision, that write had taken effect by the time the first of the reads returned.
 	firstSeen := forever
 	if len(writes) == 1 {
 		for _, read := range reads {

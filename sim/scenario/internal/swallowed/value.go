@@ -53,7 +53,8 @@ func InValue(key, typed string, isMissing func(key string) bool) error {
 	switch {
 	case first == "":
 		return nil
-	// The value may be in block style here, where a comma is not the remedy, so give more general advice.
+	// The value spans several lines, so its mapping may be written without braces. A comma is not the remedy there,
+	// so give more general advice.
 	case strings.Contains(typed, "\n") && !strings.Contains(typed, ": "):
 		return fmt.Errorf("%s is read as part of %s: put a space after its colon, and check the indentation and commas", first, key)
 	case entries[0] == "":
