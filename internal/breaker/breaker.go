@@ -10,8 +10,8 @@ import (
 // DefaultLimit is the limit of a process, in bytes.
 const DefaultLimit = 256 << 20
 
-// Small is the most bytes that an account can hold and still use the last sixteenth of the breaker's limit. That
-// part is kept from larger requests, so that they cannot starve ordinary ones.
+// Small is the size, in bytes, up to which a request's [Account] counts as small. The last sixteenth of the
+// breaker's limit is reserved for small accounts, so that large requests cannot starve ordinary ones.
 const Small = 64 << 10
 
 // maxComputing is how many requests can be in [Breaker.Compute].
@@ -40,7 +40,7 @@ func (b *Breaker) Used() int64 { return b.used.Load() }
 // such work concurrently would be no faster, and would trip the breaker.
 func (b *Breaker) Compute(ctx context.Context, work func() error) error {
 	select {
-	case b.computing <- struct{}{}: // A free slot wins over an ended context.
+	case b.computing <- struct{}{}: // If a slot is free, take it even if ctx has ended.
 	default:
 		select {
 		case b.computing <- struct{}{}:

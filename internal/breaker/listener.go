@@ -15,7 +15,7 @@ const maxConnections = 10_000
 // Estimates for HTTP headers.
 const (
 	freeHeaderBytes = 2 << 10 // The first bytes of a request's headers are not counted.
-	headerFactor    = 24      // Very short headers take this many bytes of memory for each byte read.
+	headerFactor    = 24      // Each byte read reserves this many bytes, which very short headers need.
 	headerLineBytes = 128     // A parsed header takes this much memory besides its text.
 )
 

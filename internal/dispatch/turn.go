@@ -10,9 +10,9 @@ import (
 // thread, so each item runs until it first has to wait, and only then does the next item begin. A search outside a
 // multi-search has a nil Turn, whose methods do nothing.
 type Turn struct {
-	// Tag is the item's workload group header, or "". If a later item waits because of max_concurrent_searches,
-	// and starts when this item ends, it inherits the header. The coordinator sets Tag before the search returns,
-	// but only if the switch MultiSearchTag enables that inheritance.
+	// Tag is the workload group header of this item of the multi-search, or "". A later item inherits the header
+	// if it has waited because of max_concurrent_searches, and starts when this item ends. The coordinator sets
+	// Tag before the search returns, but only if the switch MultiSearchTag enables that inheritance.
 	Tag string
 	// Number is the item's position, from 0.
 	Number int
@@ -31,7 +31,7 @@ func NewTurn(previous *Turn) *Turn {
 	return t
 }
 
-// Wait waits until the previous item has passed its turn.
+// Wait blocks until the previous item of the multi-search has called [Turn.Pass], and one [Tick] has gone by.
 func (t *Turn) Wait() {
 	if t != nil && t.previous != nil {
 		<-t.previous.passed
@@ -47,7 +47,7 @@ func (t *Turn) Pass() {
 
 type turnKey struct{}
 
-// WithTurn returns the context for the search of an item.
+// WithTurn returns a context that carries t, for running one item of a multi-search. [TurnOf] reads it.
 func WithTurn(ctx context.Context, t *Turn) context.Context {
 	return context.WithValue(ctx, turnKey{}, t)
 }

@@ -17,8 +17,8 @@ func Handler(next http.Handler, limit int64) http.Handler {
 			next.ServeHTTP(w, r)
 			return
 		}
-		// The request is copied, because net/http looks at the type of the original's body to decide
-		// whether the connection can be reused.
+		// Replace the body in a copy of the request, and leave r unchanged. net/http looks at the type of r.Body
+		// to decide whether the connection can be reused.
 		x := &exchange{ResponseWriter: w, request: *r, body: countedBody{ReadCloser: r.Body}, limit: limit}
 		x.request.Body = &x.body
 		next.ServeHTTP(x, &x.request)
@@ -80,6 +80,7 @@ func (x *exchange) discard() {
 	if x.body.ended || x.request.ContentLength-x.body.bytes > x.limit {
 		return
 	}
-	// If this stops before the end of the body, net/http notices that and closes the connection.
+	// Ignore the result. If the copy stops before the end of the body, net/http notices that and closes the
+	// connection.
 	_, _ = io.CopyN(io.Discard, &x.body, x.limit)
 }

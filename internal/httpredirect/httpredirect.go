@@ -38,7 +38,8 @@ func Do(client *http.Client, request *http.Request) (*http.Response, error) {
 	}
 	response, err := guarded.Do(request)
 	if refused, ok := errors.AsType[*Error](err); ok {
-		// The url.Error around it quotes the Location header, including any password there.
+		// Return the error without the url.Error that wraps it. That wrapper quotes the Location header, including
+		// any password there.
 		return nil, refused
 	}
 	return response, err

@@ -13,8 +13,8 @@ import (
 // A process that needs more than the limit would spend most of its time collecting garbage. So the
 // limit is adjusted twice a second, to stay at least garbagePercent above the memory in use.
 func LimitSoftly(soft, garbagePercent int64) (stop func()) {
-	// A negative argument only reads the current limit. The process may have derived that
-	// limit from the available memory, so it is never exceeded here.
+	// Read the current limit, which a negative argument does without changing it. Never set a higher limit than
+	// this ceiling, because the process may have derived it from the available memory.
 	ceiling := debug.SetMemoryLimit(-1)
 	used := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"}}
 	adjust := func() {

@@ -31,7 +31,7 @@ func paths() []string {
 	return []string{Installed, InstalledOverConflict, JoinedBySnapshot, Compacted, reelected, killedInSnapshot}
 }
 
-// Counts has the number of times that each path was taken.
+// Counts maps each rare code path, such as "snapshot installed", to the number of times that it was taken.
 type Counts map[string]int
 
 // Missed returns the paths that were never taken.
@@ -48,7 +48,8 @@ func (c Counts) String() string {
 	return strings.Join(parts, ", ")
 }
 
-// Counter follows the nodes of one cluster through their restarts.
+// Counter turns the events that the nodes of one cluster report into [Counts] of rare code paths. It remembers
+// each node's earlier events, also across restarts.
 type Counter struct {
 	counts  Counts
 	hasLed  map[string]bool // This has the nodes that have been the leader.

@@ -35,8 +35,8 @@ func Name(name string) string {
 	return name
 }
 
-// Printf writes one line, formatted as by [fmt.Sprintf]. Nothing in it can start another line or a
-// workflow command. A final newline in the format is optional.
+// Printf writes one line, formatted as by [fmt.Sprintf]. Nothing in the text can start another line, or a command
+// that GitHub Actions would execute from its log (see [NoCommands]). A final newline in the format is optional.
 func Printf(w io.Writer, format string, args ...any) {
 	fmt.Fprintln(w, NoCommands(Line(fmt.Sprintf(strings.TrimSuffix(format, "\n"), args...))))
 }

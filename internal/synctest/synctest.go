@@ -17,14 +17,14 @@ func Test(t *testing.T, f func(*testing.T)) {
 	unseeded.Test(t, f)
 }
 
-// Guard is for a bubble that a library starts, instead of [Test]. Call it before that bubble starts, and call end
-// afterwards. In the deterministic build, it seeds the bubble's schedule. In any build, it prevents the crash that
-// package unseeded describes. A property test should pass the same seed each time, so that its failure recurs
-// during shrinking.
+// Guard is for a synctest bubble that a library starts itself, without calling [Test]. Call Guard before that
+// bubble starts, and call end afterwards. In the deterministic build, it seeds the bubble's schedule. In any
+// build, it avoids a crash of Go 1.26's race detector; see package unseeded. A property test should pass the same
+// seed each time, so that its failure recurs during shrinking.
 func Guard(seed uint64) (end func()) {
 	if !exact.Enabled || testenv.Unseeded() {
 		return unseeded.Guard()
 	}
-	exact.Begin(seed, exact.Options{}) // Begin sets GOMAXPROCS to 1, which also prevents the crash.
+	exact.Begin(seed, exact.Options{}) // Begin sets GOMAXPROCS to 1, which avoids the race detector's crash too.
 	return exact.End
 }

@@ -10,7 +10,7 @@ import (
 // takes the port of a node that is down. On systems such as macOS, which have no second loopback
 // address, it returns 127.0.0.1 and false.
 func OwnLoopback() (ip string, ok bool) {
-	// In the deterministic build, math/rand would give every process the same address.
+	// Use crypto/rand, because in the deterministic build math/rand would give every process the same address.
 	var random [2]byte
 	rand.Read(random[:])
 	ip = fmt.Sprintf("127.1.%d.%d", random[0], 1+random[1]%254)

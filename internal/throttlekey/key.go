@@ -44,7 +44,8 @@ type Field[T any] struct {
 // Fields pairs the fields of a struct with their keys, in the order of [All]. It has one parameter for
 // each key, so that no caller compiles until it has a field for a new key.
 func Fields[T any](nodeLimit, sharedLimit T) (fields [Count]Field[T]) {
-	values := [Count]T([...]T{nodeLimit, sharedLimit}) // This does not compile if a row lacks its parameter.
+	// The conversion does not compile if a key in table has no parameter here.
+	values := [Count]T([...]T{nodeLimit, sharedLimit})
 	for i := range fields {
 		fields[i] = Field[T]{&table[i], values[i]}
 	}

@@ -46,7 +46,7 @@ type Error struct {
 	Goroutines []Goroutine
 }
 
-// maxNamed bounds the goroutines in the text of an error.
+// maxNamed is the most goroutines that the text of an [Error] lists. The others are only counted.
 const maxNamed = 20
 
 // Error returns the cause, then the first blocked goroutines, one per line.

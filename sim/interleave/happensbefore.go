@@ -26,10 +26,10 @@ func (h *happensBefore) ordered(first, second int) bool {
 	return int(h.clocks[second][h.events[first].column]) > first
 }
 
-// races yields the index pairs of conflicting events that nothing else orders, and that another schedule could
-// therefore run in reverse order. It skips a pair whose second event is at index h.firstRedundant or later,
-// because earlier schedules have covered that ordering. The exception is an event whose goroutine was already
-// waiting for a lock before that index.
+// races yields the indexes of each pair of conflicting events that another schedule could run in reverse order,
+// because nothing else orders them. It skips a pair whose second event is at index h.firstRedundant or later,
+// because earlier schedules have covered that ordering. But it does not skip the pair if the second event acquires
+// a lock, and its goroutine was already waiting for that lock before h.firstRedundant.
 func (h *happensBefore) races() iter.Seq2[int, int] {
 	return func(yield func(first, second int) bool) {
 		for second, e := range h.events {

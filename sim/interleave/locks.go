@@ -78,8 +78,8 @@ func (l locks) releaseAll() {
 			case h.writes:
 				(*sync.RWMutex)(lock).Unlock()
 			default:
-				// The test may have reset the mutex to its zero value, and unlocking an unlocked mutex
-				// is fatal.
+				// Call TryLock first, so that the mutex is certainly locked. The test may have reset it to its
+				// zero value, and unlocking an unlocked mutex is fatal.
 				(*sync.Mutex)(lock).TryLock()
 				(*sync.Mutex)(lock).Unlock()
 			}

@@ -36,8 +36,8 @@ type minimizer struct {
 // If the failure does not repeat, minimize keeps it, and the user is warned.
 func (e *explorer) minimize() {
 	m := minimizer{explorer: e, best: e.result.failure}
-	// A rerun cannot reproduce these failures. For example, the race detector reports each race only
-	// once.
+	// Do not minimize these failures, because a rerun cannot reproduce them. For example, the race detector
+	// reports each race only once.
 	if m.best.kind == dataRace || m.best.kind == unexplorable {
 		return
 	}
@@ -50,8 +50,9 @@ func (e *explorer) minimize() {
 		e.execute(byDefault).failure == nil &&
 		m.best.sameAs(e.execute(newReplayer(m.best.schedule)).failure)
 	if !repeatable {
-		// If the test ranges over a map with pointer keys, warnOfAddresses has already given a more
-		// specific warning. So has the search, if it has noticed that the steps differ.
+		// Warn that the failure may not replay, unless the user has had a more specific warning. warnOfAddresses
+		// has given one if the test ranges over a map with pointer keys. The search has given one if it has
+		// noticed that the steps differ between runs.
 		if e.observations.addressOrderedLoop == nil && !e.observations.unrepeatable {
 			e.result.warnings = append(e.result.warnings, mayNotReplay+notRepeatable)
 		}
@@ -145,7 +146,8 @@ func (m *minimizer) removeDeviations() {
 	for n := 1; n < len(m.best.schedule); n *= 2 {
 		m.try(m.best.schedule[:n])
 	}
-	// The schedule itself is no improvement, but try also runs its variants with shorter and longer pauses.
+	// Pass the unchanged schedule to try. It is no improvement itself, but try also runs variants of it in which a
+	// paused goroutine loses fewer or more turns.
 	m.try(m.best.schedule)
 	for size := (len(m.best.schedule) + 1) / 2; size > 0; {
 		before := len(m.best.schedule)

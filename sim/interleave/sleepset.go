@@ -9,9 +9,10 @@ type sleeper struct {
 	name     choice
 	accesses []access
 
-	// numberedObjects is how many objects, such as locks and channels, had been numbered when the step was tried.
-	// Objects that are first used later may get other numbers in other schedules, so to be safe all
-	// numbers from numberedObjects on are treated as the same object.
+	// numberedObjects is how many objects, such as locks and channels, had been accessed when the step was tried.
+	// A [trace] numbers objects in the order of their first access, so an object that is first accessed later may
+	// have another number in another schedule. To be safe, [sleeper.conflicts] treats all numbers from
+	// numberedObjects on as the same object.
 	numberedObjects int
 }
 
@@ -43,8 +44,8 @@ type sleepSet struct {
 	// wokenBy maps a goroutine that has left the sleep set to the index of the conflicting event that
 	// removed it. The entry is deleted when the goroutine runs.
 	wokenBy map[choice]int
-	// redundant is true once the schedule has had to take a step from the sleep set. The rest of the
-	// schedule is then equivalent to one that has already run.
+	// redundant is true once the schedule has had to take a step that was in this [sleepSet], and so was already
+	// covered. The rest of the schedule is then equivalent to a schedule that has already run.
 	redundant bool
 }
 
@@ -54,10 +55,10 @@ func (s *sleepSet) has(c choice) bool {
 
 // advance removes from the sleep set every step that conflicts with one of the new events.
 //
-// The test for conflicts is conservative, so it can remove a step that is really independent. The
-// conflict is then recorded in that step's event too, so that the analysis of races agrees with the
-// sleep set. If the two disagreed, the search could take a race for already reversed, and miss
-// schedules.
+// The test for conflicts is conservative, so it can remove a step that is really independent. When the removed
+// step runs, advance therefore adds the event that removed it to the step's event.conflicts. The search for races
+// (see [happensBefore]) then sees the same conflicts as the sleep set. Otherwise the search could assume that it
+// has already tried two steps in the opposite order, and miss schedules.
 func (s *sleepSet) advance(events []event) {
 	for ; s.seen < len(events) && !s.redundant; s.seen++ {
 		e := &events[s.seen]

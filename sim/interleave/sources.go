@@ -59,8 +59,8 @@ func (s *sites) checkSources() (warnings []string) {
 
 // linkedPackages returns the import paths in the test binary, or nil if the go command cannot tell.
 var linkedPackages = sync.OnceValue(func() []string {
-	// If the files that go test was given are unknown, Targets returns the whole directory. That is accurate
-	// enough for a warning.
+	// Ignore the second result of Targets. If the files that go test was given are unknown, Targets returns the
+	// whole directory, which is accurate enough for a warning.
 	targets, _ := gotest.Targets()
 	args := slices.Concat([]string{"list", "-test", "-deps"}, gotest.BuildFlags(), targets)
 	out, err := exec.Command("go", args...).Output()

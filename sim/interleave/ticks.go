@@ -60,9 +60,10 @@ func (x *execution) wakesInSecondHalf() map[*thread][]*site {
 	return wakes
 }
 
-// tickingStateOf describes a goroutine that has run in the second half of the schedule. The schedule ends at
-// an arbitrary point of the goroutine's loop, so the state names the wait from which it last woke. A goroutine
-// that has left the loop, or never had one, is described as usual.
+// tickingStateOf describes a goroutine that has run in the second half of a schedule that has reached
+// Options.MaxSteps. wakes lists the sites at which it woke in that half. The description names the last of them,
+// and not the goroutine's current position, which is an arbitrary point of its loop. A goroutine that has left the
+// loop, or never had one, is described by [execution.stateOf].
 func (x *execution) tickingStateOf(t *thread, wakes []*site) waitState {
 	waitsElsewhere := !t.Ready && !slices.Contains(wakes, x.sites.of(t.record))
 	if len(wakes) == 0 || waitsElsewhere {
@@ -120,10 +121,12 @@ func withoutTicks(steps []step, isTick []bool) []step {
 	return steps[:shown]
 }
 
-// labelTicks gives a series of ticks a group label, so that the table shows them as one row. It does nothing
-// unless the clock moves at least twice in the series. The labelled steps begin at the clock's first move. next is
-// the step after the series. If it deviates from the default order, the labelled steps end at the clock's last
-// move, so that the table shows which goroutine was preempted.
+// labelTicks gives a series of ticks, the steps that repeat forever (see [execution.ticks]), a group label, so
+// that the table shows them as one row. It does nothing unless the clock moves at least twice in the series. The
+// labelled steps begin at the clock's first move.
+//
+// next is the step after the series. If next deviates from the default order, the labelled steps end at the
+// clock's last move, so that the table shows which goroutine was preempted.
 func labelTicks(ticks []step, next step) {
 	var moves []int
 	for i, s := range ticks {

@@ -18,9 +18,9 @@ func drawnLine(f *scenario.File, seed uint64) string {
 	return "\trandom values that this seed chose: " + strings.Join(drawn, ", ") + "\n"
 }
 
-// logIneffectiveFaults logs each fault that had no effect, or could not start, if the file leaves some values of
-// its steps to the seed, as in "at: 1s..5s". The result of such a file has only a note for the fault, and no
-// warning, so the test would otherwise not mention it.
+// logIneffectiveFaults logs each fault that had no effect, or could not start. It is for scenarios whose steps
+// have random values, such as "at: 1s..5s". The result of such a scenario mentions these faults only in notes, and
+// not in warnings, so the test would otherwise not show them.
 func logIneffectiveFaults(t TB, r *result.Result) {
 	t.Helper()
 	for _, note := range r.Notes {

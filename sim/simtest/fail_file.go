@@ -58,7 +58,8 @@ func (x failFile) again(t TB, own *scenario.File, o explore.Options, failOnExpec
 		f = own
 	}
 
-	// These options describe how the test's scenario was read. f already has the profile and the changes of Set.
+	// Clear the options that say how the test's scenario was read. f already includes the profile and the changes
+	// of Set.
 	o.Profile, o.Path, o.Set = "", "", nil
 	// Use stopAfterFailure too, because shrink.Again stops only at the saved failure, and f may now fail in
 	// another way.

@@ -28,7 +28,7 @@ var resultCommands = map[string][]string{
 	},
 }
 
-// describe returns the lines of interface.txt.
+// describe returns the build's lines for interface.txt, which list its commands, flags, routes and JSON fields.
 func (b Build) describe() ([]string, error) {
 	lines, err := b.describeCommands()
 	if err != nil {

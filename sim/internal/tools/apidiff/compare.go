@@ -16,7 +16,7 @@ import (
 type comparison struct {
 	current api
 	byKey   map[string]fact   // the current facts
-	today   map[string]string // the current name of each released type that is bound
+	today   map[string]string // the current name of each released type that has been matched to a current type
 }
 
 // compare returns a message for each released fact that no longer holds, and the facts that are new.

@@ -8,10 +8,10 @@ import (
 
 // These are the kinds of [fact] about a declaration. The subject is an exported name, and the value is its type.
 const (
-	kindConst = "const" // The type is followed by the constant's value.
+	kindConst = "const" // The fact's value is the type, followed by the constant's value.
 	kindVar   = "var"
 	kindFunc  = "func"
-	kindType  = "type" // The value is the target of an alias, and otherwise the subject itself.
+	kindType  = "type" // The fact's value is the target if the type is an alias, and otherwise the type's own name.
 )
 
 // These are the kinds of [fact] whose subject is a defined type that the API exposes, whether or not its name is
@@ -24,12 +24,13 @@ const (
 	kindMethod        = "method"
 	kindPointerMethod = "pointer-method"
 
-	// The value lists all methods of an interface, since a new one would break users' implementations.
-	// A sealed interface, which has an unexported method, lacks this fact and may grow.
+	// A fact of this kind lists all methods of an interface, since a new method would break users'
+	// implementations. A sealed interface, which has an unexported method, has no such fact and may grow.
 	kindImplementedBy = "implemented-by"
 
-	// These say that the subject implements a sealed interface, which is the member. Other interfaces need no such
-	// fact, because the facts about the subject's methods already cover them.
+	// A fact of these kinds says that a type implements a sealed interface: one with an unexported method. The
+	// fact's member names that interface. Other interfaces need no such fact, because the facts about the type's
+	// methods already cover them.
 	kindImplements        = "implements"
 	kindPointerImplements = "pointer-implements"
 )
@@ -123,7 +124,7 @@ func (d *describer) fields(t *types.Named) {
 		found, index, _ := types.LookupFieldOrMethod(t, true, nil, name)
 		field, ok := found.(*types.Var)
 		switch {
-		case !ok: // The name is ambiguous, or a method hides the field.
+		case !ok: // Record nothing, because the name is ambiguous or a method hides the field.
 		case len(index) == 1:
 			d.add(t.Obj(), kindField, name, d.text(field.Type()))
 		default:
@@ -132,7 +133,8 @@ func (d *describer) fields(t *types.Named) {
 	}
 }
 
-// exportedFieldNames returns the names in a struct and in those that it embeds, at any depth.
+// exportedFieldNames returns the names of the exported fields of a struct, and of the structs that it embeds at
+// any depth.
 func exportedFieldNames(t *types.Named) (names []string) {
 	structs := []*types.Struct{t.Underlying().(*types.Struct)}
 	for i := 0; i < len(structs); i++ {

@@ -53,8 +53,8 @@ func (d *describer) namedText(t *types.Named) string {
 	}
 	var args []string
 	for i := range t.TypeParams().Len() {
-		// A generic type's own declaration has no type arguments, so write its parameters, as an alias for it
-		// would.
+		// In a generic type's own declaration, which has no type arguments, write the type parameters in their
+		// place. The text is then the same as for an alias of that type.
 		if t.TypeArgs().Len() == 0 {
 			args = append(args, d.text(t.TypeParams().At(i)))
 		} else {

@@ -69,11 +69,12 @@ func measureCeiling(binary string) (cost, error) {
 
 // serveBare returns body for every request, until an interrupt or the timeout of a live workload.
 func serveBare(body string) {
-	// A shell's background job inherits an ignored SIGINT, so the default action cannot be relied on.
+	// Handle SIGINT explicitly. A shell's background job starts with that signal ignored, so the signal would not
+	// end the process by default.
 	interrupted := make(chan os.Signal, 1)
 	signal.Notify(interrupted, os.Interrupt)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		_, _ = io.Copy(io.Discard, r.Body) // the client notices failures
+		_, _ = io.Copy(io.Discard, r.Body) // Errors are ignored here, because the client reports them.
 		w.Header().Set("Content-Type", "application/json; charset=UTF-8")
 		_, _ = io.WriteString(w, body)
 	}))

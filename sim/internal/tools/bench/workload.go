@@ -39,8 +39,8 @@ load: {l: {user: u, rate: 100/s, for: 1m}}
 expect: [load.l.served > 5700]
 `
 
-// lostReleases loses many releases of shared permits in a partition. It becomes slow if any bookkeeping visits all
-// of an owner's permits for each lost message.
+// lostReleases is a scenario in which a partition drops many of the messages that release shared permits. It
+// becomes slow if any code visits all permits of the bucket's owner for each dropped message.
 const lostReleases = `
 cluster: {managers: 1, data: 2, coordinators: 1, workers: 3000, indices: {logs: {shards: 1, replicas: 1}}}
 groups: {g: {shared_limit: 3000}}

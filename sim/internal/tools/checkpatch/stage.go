@@ -19,7 +19,7 @@ type stage struct {
 	name       string
 	build      []string   // runs first, unless it is nil
 	commands   [][]string // run concurrently
-	summarizes bool       // its output is worth showing even if it passes
+	summarizes bool       // whether the stage's output is shown even if the stage passes
 	advice     string     // how to repeat a failure that has neither a schedule nor a seed
 }
 
@@ -124,8 +124,9 @@ func (r result) verdict() (verdict, reason string, code int) {
 // testedPackage matches the line of go test for a package in which tests have run and passed.
 var testedPackage = regexp.MustCompile(`(?m)^ok +\t\S+\t\S+$`)
 
-// ranNoTest reports whether a command's patterns have selected no test at all. It is not enough that one package
-// among several ran no test, which happens if all its tests are skipped tests of the manual.
+// ranNoTest reports whether the output of a test command shows that no test has run in any package. A single
+// package without a test run does not count. That happens if the package has only TestManual tests, which are
+// skipped.
 func ranNoTest(output string) bool {
 	return strings.Contains(output, "no tests to run") && !testedPackage.MatchString(output)
 }

@@ -247,7 +247,8 @@ var (
 		"var(--window)", "#2f2a1b")
 )
 
-// neighbours draws alice's searches without and with a per-user limit, side by side.
+// neighbours draws the README's chart: the searches of the user alice, without and with a per-user limit, side by
+// side.
 func neighbours(without, with resultWithEvents, colours *strings.Replacer) string {
 	const w, h, top, left, panel, gap = 880.0, 290.0, 74.0, 42.0, 390.0, 46.0
 	d := &drawing{}

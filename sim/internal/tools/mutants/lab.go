@@ -66,10 +66,11 @@ func newLab(ctx context.Context, root, dir string, mutants []mutant) (*lab, erro
 
 // These are the timeouts for one run, or for the tests of one package.
 const (
-	// namedTimeout is for the check that a patch names. That check is known to end, so its timeout can
-	// leave room for a busy machine.
+	// namedTimeout is for the check that a patch file names in its line "caught by:". That check is known to end,
+	// so its timeout can leave room for a busy machine.
 	namedTimeout = 10 * time.Minute
-	// tableTimeout is for the other checks, in which a mutant may hang.
+	// tableTimeout is for the checks that fill the table of [lab.compare]. It is shorter than namedTimeout,
+	// because a mutant may hang in those checks.
 	tableTimeout = 3 * time.Minute
 )
 
@@ -270,7 +271,7 @@ func (l *lab) simulate(
 		if m := failedRun.FindSubmatch(out); m != nil {
 			return string(m[1]), out, nil
 		}
-		return "a run failed", out, nil // The exit code decides, and the text only adds the file's name.
+		return "a run failed", out, nil // Exit code 1 means a failure, even if the output names no file.
 	case ended && exit.ExitCode() == 3:
 		return inconclusive, out, nil
 	}

@@ -51,7 +51,8 @@ func readMutants(root string, names []string) ([]mutant, error) {
 	}
 
 	for _, name := range names {
-		if strings.HasSuffix(name, ".patch") { // This is the path of any patch, which needs no header.
+		// Treat the name as the path of a patch file, which can be anywhere and needs no "caught by:" header.
+		if strings.HasSuffix(name, ".patch") {
 			m := mutant{name: strings.TrimSuffix(filepath.Base(name), ".patch")}
 			if _, err := m.readDiff(name); err != nil {
 				return nil, err
@@ -125,8 +126,9 @@ func (m *mutant) apply(root, dir string) (map[string]string, error) {
 		to := filepath.Join(dir, file)
 		replace[filepath.Join(root, file)] = to
 		text, err := os.ReadFile(filepath.Join(root, file))
-		if errors.Is(err, fs.ErrNotExist) { // Either the patch adds the file, or git reports that it is missing.
-			if err := os.RemoveAll(to); err != nil { // An earlier call may have added it.
+		// There is nothing to copy. Either the patch adds the file, or git apply reports below that it is missing.
+		if errors.Is(err, fs.ErrNotExist) {
+			if err := os.RemoveAll(to); err != nil { // An earlier call may have left a patched copy.
 				return nil, err
 			}
 			continue
@@ -145,7 +147,8 @@ func (m *mutant) apply(root, dir string) (map[string]string, error) {
 
 	apply := exec.Command("git", "apply", "--whitespace=nowarn", m.patch)
 	apply.Dir = dir
-	apply.Env = append(os.Environ(), "GIT_CEILING_DIRECTORIES="+filepath.Dir(dir)) // dir is in no repository
+	// Keep git from finding the repository around dir, so that it applies the patch to the copies in dir.
+	apply.Env = append(os.Environ(), "GIT_CEILING_DIRECTORIES="+filepath.Dir(dir))
 	if out, err := apply.CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("%s.patch no longer applies; redo the edit and regenerate the patch with git diff -U1:\n%s",
 			m.name, out)

@@ -27,7 +27,7 @@ const helperSuffix = "_mutant.go"
 // function begins with one if statement for each of its mutants, which runs that mutant's body if [selector] names
 // the mutant. A mutant that changes more than function bodies and its helper files needs a build of its own.
 type schemata struct {
-	included map[string]bool   // by the mutant's name
+	included map[string]bool   // the names of the mutants that share the build
 	replace  map[string]string // for go build -overlay
 }
 

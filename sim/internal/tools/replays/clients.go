@@ -26,7 +26,7 @@ const (
 // compared with the replay.
 const unreachable = "unreachable"
 
-// counts has numbers of searches, by the names above.
+// counts maps an outcome, such as [served] or [refused], to the number of searches that had it.
 type counts map[string]int
 
 // clients sends the searches of a group, and counts their responses. It is safe for concurrent use.
@@ -40,8 +40,8 @@ type clients struct {
 // search is what a client sends.
 type search struct {
 	user    string
-	takes   time.Duration // 0: the index's distribution
-	timeout time.Duration // 0: a minute
+	takes   time.Duration // the service time; if 0, the index's service time applies
+	timeout time.Duration // the client's timeout; if 0, a minute
 }
 
 func (c *clients) send(url string, s search) {
@@ -92,7 +92,9 @@ func (c *clients) post(ctx context.Context, url, user, body string, into any) (s
 	if err != nil {
 		return 0, err
 	}
-	request.Close = true // A kept connection to a killed node would fail a search that no node has seen.
+	// Use a new connection for each search. Reusing a connection to a killed node would fail a search that no node
+	// has seen.
+	request.Close = true
 	request.SetBasicAuth(user, "any")
 	request.Header.Set("Content-Type", "application/json")
 	if c.groupID != "" {

@@ -22,12 +22,15 @@ type experiment struct {
 	random *rand.Rand
 	bursty bool
 
-	down    [3]atomic.Bool // Like a balancer with health checks, the clients avoid a node until it is back.
+	// down is true for each node that is down. The clients avoid such a node, as a load balancer with health
+	// checks would.
+	down    [3]atomic.Bool
 	over    atomic.Bool
 	traffic sync.WaitGroup
 }
 
-// record runs the experiment of a seed, and returns what its clients saw.
+// record runs the experiment that a seed generates, on a live cluster that records it as a scenario file at path.
+// It returns the clients' counts of their responses.
 func record(o options, seed uint64, path string) (counts, error) {
 	c, err := startCluster(o, path)
 	if err != nil {
@@ -39,7 +42,7 @@ func record(o options, seed uint64, path string) (counts, error) {
 	err = e.run(o.shared)
 	e.over.Store(true)
 	e.traffic.Wait()
-	time.Sleep(200 * time.Millisecond) // The nodes notice the last disconnects.
+	time.Sleep(200 * time.Millisecond) // Give the nodes time to notice the last disconnects.
 	return e.seen, errors.Join(err, c.stop())
 }
 

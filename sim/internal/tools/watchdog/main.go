@@ -14,7 +14,8 @@ import (
 	"time"
 )
 
-// exitTime is how long a binary may take to print its stacks, and its children to close its output.
+// exitTime is how long to wait for a hanging test binary to print its stacks and exit. It also limits the wait for
+// child processes that keep the binary's output open.
 const exitTime = 30 * time.Second
 
 func main() {
@@ -61,7 +62,7 @@ func run(out io.Writer, limit time.Duration, binary string, flags ...string) err
 // watch reads the output of a test binary to its end. It calls quit if the tests make no progress.
 func watch(output io.Reader, limit time.Duration, quit func()) *transcript {
 	timer := time.AfterFunc(limit, quit)
-	timer.Stop() // The first test starts it.
+	timer.Stop() // The time before the first test is not limited. The loop below starts the timer.
 	defer timer.Stop()
 	tests, lines := &transcript{}, bufio.NewReader(output)
 	for {
