@@ -17,11 +17,11 @@ import (
 // ending describes how a worker process ended. The field how is the error from starting it or waiting for it.
 type ending struct {
 	how     error
-	timeout *timeout     // nil if it ended in time
-	noise   bytes.Buffer // what it wrote to standard error
+	timeout *timeout     // nil if the worker ended in time
+	noise   bytes.Buffer // what the worker wrote to standard error
 
 	partial   *result.Result // what a stopped run or a failing exploration had found, or nil
-	dismissed bool           // whether the campaign killed it on purpose, after a result
+	dismissed bool           // whether the campaign killed the worker on purpose, after a result
 }
 
 // busy matches a goroutine of the simulation that is not blocked.
@@ -81,7 +81,8 @@ const usageCode = 2
 type RefusedError struct{ Path, Why string }
 
 func (e *RefusedError) Error() string {
-	if strings.HasPrefix(e.Why, e.Path+":") { // A validation error has its own position.
+	if strings.HasPrefix(e.Why, e.Path+":") {
+		// Do not repeat the path. A validation error already begins with it.
 		return e.Why
 	}
 	return e.Path + ": " + e.Why

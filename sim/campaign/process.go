@@ -88,7 +88,8 @@ func (s *supervisor) handleResult(r *result.Result) {
 		s.end.timeout.catchUp(r.SimulatedSeconds)
 		return
 	}
-	s.end.partial = nil // The result has everything that the progress has reported.
+	// Drop the partial result from the progress updates, because r has everything that they have reported.
+	s.end.partial = nil
 
 	timedOut := s.end.timeout != nil
 	if timedOut && s.batch.explores() {
@@ -103,7 +104,8 @@ func (s *supervisor) handleResult(r *result.Result) {
 		}})
 	}
 
-	// A run can finish just after its timeout. Its process is then already stopping, and starts no further run.
+	// Hand over the result, and kill the worker if no more results are wanted. Also kill it if the run has finished
+	// just after its timeout: the worker is then already stopping, and starts no further run.
 	if more := s.take(r); !more || timedOut {
 		s.end.dismissed = true
 		s.stop.dismiss()
@@ -117,7 +119,9 @@ func (s *supervisor) handleDeadline(ctx context.Context) {
 	switch {
 	case s.stop.isStopping():
 		s.stop.escalate()
-	case ctx.Err() != nil: // An interrupt that coincides with the limit is no timeout.
+	case ctx.Err() != nil:
+		// The campaign was interrupted at about the moment of the deadline. Treat that as an interrupt, not as a
+		// timeout.
 		s.stop.interrupt()
 	default:
 		s.end.timeout = s.campaign.timeoutOf(s.tracker, time.Now())

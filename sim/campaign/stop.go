@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// grace is how long a process has to write what it has, or its goroutines, before it is
-// killed.
+// grace is how long a worker has to respond to a signal, by writing its findings or a goroutine dump. After that it
+// gets the next signal, and in the end it is killed.
 const grace = 5 * time.Second
 
 // stopper ends a worker in stages, so that the worker can still report what it knows. SIGTERM asks for its
@@ -57,11 +57,13 @@ func (s *stopper) timeOut(mayHaveFindings bool) {
 // dismiss kills the worker at once, because no further result is needed from it.
 func (s *stopper) dismiss() { s.send(syscall.SIGKILL) }
 
-// escalate sends the next signal to a worker that has used up its grace.
+// escalate sends the next signal to a worker that is still running [grace] after the previous signal.
 func (s *stopper) escalate() { s.send(s.next) }
 
 func (s *stopper) send(signal syscall.Signal) {
-	if s.process.Signal(signal) != nil { // It has ended already, or this is Windows, which can only kill.
+	// Kill the worker if the signal cannot be sent. Either it has ended already, or this is Windows, which can only
+	// kill.
+	if s.process.Signal(signal) != nil {
 		_ = s.process.Kill()
 	}
 	s.next = syscall.SIGKILL

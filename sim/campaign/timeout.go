@@ -10,10 +10,11 @@ import (
 
 // timeout describes a run or an exploration at the moment when its time was up.
 type timeout struct {
-	// after is the real time for which it was allowed to run. That exceeds [Config.Limit] if the limit was
-	// extended.
+	// after is the real time for which the run or exploration was allowed to go on. That exceeds [Config.Limit] if
+	// the limit was extended (see [Config.ExtendLimit]).
 	after time.Duration
-	// reached is its latest progress. It is zero for an exploration, and for a run that was still starting.
+	// reached is the run's latest progress report. It is zero for an exploration, and for a run that was still
+	// starting.
 	reached   progresstext.Report
 	advancing bool
 }
@@ -23,8 +24,8 @@ func (c *Config) timeoutOf(tracker *progresstext.Tracker, now time.Time) *timeou
 	t := &timeout{after: c.Limit, reached: tracker.Latest(), advancing: tracker.Advancing(now)}
 	if c.ExtendLimit && t.reached.At > 0 {
 		t.after = max(t.after, tracker.Elapsed(now).Truncate(time.Second))
-		// Until the steps and loads have ended, an extended limit expires only if the clock stands still. So a run
-		// that timed out before then was not advancing.
+		// Do not count the run as advancing if its steps and loads have not ended (PlannedEnd is not 0). Until they
+		// end, an extended limit expires only if the simulated clock stands still.
 		t.advancing = t.advancing && t.reached.PlannedEnd == 0
 	}
 	return t

@@ -58,7 +58,9 @@ func startWorker(worker *exec.Cmd, path string) (<-chan *outputLine, error) {
 	go func() {
 		defer close(lines)
 		if err := readLines(stdout, path, lines); !errors.Is(err, io.EOF) {
-			_ = worker.Process.Kill() // Its output is not the expected JSON. Wait reports how it has ended.
+			// Kill the worker, because its output is not the expected JSON. The caller's Wait reports how it has
+			// ended.
+			_ = worker.Process.Kill()
 		}
 	}()
 	return lines, nil

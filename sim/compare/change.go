@@ -79,7 +79,9 @@ func (p *pair) checkThatBecame(verdict check.Verdict) string {
 	before, now := checksOf(p.a), checksOf(p.b)
 	for _, label := range slices.Sorted(maps.Keys(now)) {
 		earlier, isInBoth := before[label]
-		mayBeRenamed := !isInBoth && p.a.Migrated != p.b.Migrated // Format 1 spells expectations differently.
+		// Skip a check that may merely have another label in the first result. Version 1 of the JSON format spells
+		// expectations differently.
+		mayBeRenamed := !isInBoth && p.a.Migrated != p.b.Migrated
 		if hasVerdict(now[label]) && !hasVerdict(earlier) && !mayBeRenamed {
 			return label
 		}

@@ -66,7 +66,9 @@ func responseRows(search string, a, b []int) (rows [][]string) {
 
 // isOfLoad reports whether a load has sent the search with this name, such as "web-17".
 func (p *pair) isOfLoad(r storedResult, search string) bool {
-	if p.a.Migrated || p.b.Migrated { // A migrated result does not name its loads.
+	if p.a.Migrated || p.b.Migrated {
+		// A result in version 1 of the JSON format does not name its loads, so take any numbered name for a load's
+		// search.
 		_, isNumbered := searchname.CutNumber(search, searchname.NumberMark)
 		return isNumbered
 	}

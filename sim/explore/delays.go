@@ -102,7 +102,8 @@ func (ex *explorer) delayNote(checks []result.Check) []result.Warning {
 	}
 
 	where := "only in schedules"
-	if ex.options.Schedule != nil { // A replay knows nothing of other schedules.
+	if ex.options.Schedule != nil {
+		// Drop the word "only" for a replay, which says nothing about other schedules.
 		where = "in a schedule"
 	}
 	message := fmt.Sprintf("%s failed %s in which a request between running nodes was delayed; ",

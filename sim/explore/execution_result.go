@@ -41,7 +41,8 @@ type executionResult struct {
 	// [twins]), in the order of [twins.renamings]. It is nil unless the chooser was a [renamedSchedule] and the
 	// execution ended normally.
 	renamedOutcomes []string
-	// hadTimeouts is set if a request may have timed out for another reason than the stall.
+	// hadTimeouts is set if a request may have timed out. Timeouts that the scenario asks for with "explore.stall"
+	// do not count.
 	hadTimeouts bool
 	// simulated is the virtual time that passed from the setup actions to the last response.
 	simulated time.Duration
@@ -61,6 +62,7 @@ type event struct {
 	history.Event
 	// delayed is the set of the threads that have waited during a [history.TimePassed] event.
 	delayed uint64
-	// limits has the limits of the state that the event publishes, with the IDs of their groups.
+	// limits has the groups' limits in the cluster state that this event publishes, if it publishes one. The groups
+	// are identified by ID, not by name.
 	limits []result.GroupLimit
 }

@@ -82,7 +82,9 @@ func (ex *explorer) executeSome(choosers []chooser, traced bool) []executionResu
 	case all := <-inOrder:
 		return all
 	case <-ex.options.Context.Done():
-		if !traced { // A traced execution is a replay, whose findings are known.
+		// Report what has been found so far, unless the executions are traced. Those are replays, whose findings are
+		// already known.
+		if !traced {
 			ex.reportUnmerged(finished)
 		}
 		return <-inOrder
@@ -101,8 +103,10 @@ func (ex *explorer) reportUnmerged(finished <-chan executionResult) {
 	preview.unexercised, preview.groupNames = slices.Clone(ex.unexercised), maps.Clone(ex.groupNames)
 
 	for x := range finished {
-		preview.inconclusiveReason = "" // Otherwise add would ignore every result after a stuck schedule.
-		_, _ = preview.add(x)           // The later merge into ex reports any error.
+		// Clear the reason that an earlier result may have set, such as a stuck client. While it is set, add ignores
+		// further results.
+		preview.inconclusiveReason = ""
+		_, _ = preview.add(x) // The later merge into ex reports any error.
 		preview.schedulesLeft = max(0, preview.schedulesLeft-1)
 		if len(finished) == 0 {
 			preview.reportProgress()

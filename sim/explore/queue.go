@@ -18,9 +18,11 @@ type scheduleQueue struct {
 	byCost [][]packedSchedule
 	tree   scheduleTree
 	bounds bounds
-	// shuffler is nil until [scheduleQueue.shuffle] is called.
+	// shuffler picks the next schedules at random among those with the fewest preemptions. It is nil until
+	// [scheduleQueue.shuffle] is called.
 	shuffler *rand.Rand
-	// twins is nil until [scheduleQueue.keepCanonical] is called.
+	// twins is used to queue only one of the schedules that differ by swapping equal actors. It is nil until
+	// [scheduleQueue.keepCanonical] is called.
 	twins *twins
 	// beyondBound has one flag for each limit on the number of preemptions (see [bounds]). A
 	// flag is set if schedules may have been skipped for exceeding that limit.
@@ -110,7 +112,7 @@ func (q *scheduleQueue) pop(n int) (batch []pendingSchedule) {
 	return batch
 }
 
-// popShuffled removes and returns up to n schedules from random places in the groups.
+// popShuffled removes and returns up to n schedules from random places in groups, which is a part of q.byCost.
 func (q *scheduleQueue) popShuffled(groups [][]packedSchedule, n int) (batch []pendingSchedule) {
 	for total := lengthOf(groups); total > 0 && len(batch) < n; total-- {
 		i, index := 0, q.shuffler.IntN(total)

@@ -26,8 +26,8 @@ const (
 )
 
 const (
-	// minPostponeRate is the lower bound of [waitingSampler.postponeRate]. With a rate near 0, a waiting schedule
-	// would hardly differ from a prompt schedule.
+	// minPostponeRate is the lower bound of [waitingSampler.postponeRate]. With a rate near 0, hardly any action
+	// would be postponed, and the schedules would be like those of a plain [sampler].
 	minPostponeRate = 0.25
 	// minWaitRate and maxWaitRate bound [waitingSampler.waitRate]. A failover takes several waits in a row, so a
 	// wait must be likely. It must not be certain, or a timer that fires again and again would use up the
@@ -36,16 +36,17 @@ const (
 	// maxStartDelay is the most steps by which an action is delayed, unless it waits for an idle cluster. One
 	// update takes about this many steps, so a fault or a search can hit any part of an update.
 	maxStartDelay = 40
-	// stallRate is the probability of the stall whenever the cluster is idle. Only in an idle cluster can the stall
-	// last for its full duration without making a request time out. An exploration needs such a stall for the nodes
-	// to load new rules. A schedule has only one stall, so a higher rate would rarely leave it for the later idle
-	// moments.
+	// stallRate is the probability of taking the stall (see [stallThreadName]) whenever the cluster is idle. Only in
+	// an idle cluster can the stall last for its full duration without making a request time out. The nodes need
+	// such a long stall to load new auto-tagging rules. A schedule can stall only once, so with a higher rate it
+	// would rarely still have its stall at the later idle moments.
 	stallRate = 0.3
 )
 
-// newWaitingSampler returns the chooser of the nth waiting schedule.
+// newWaitingSampler returns the chooser of the nth schedule in which time passes between actions.
 func (ex *explorer) newWaitingSampler(n int) *waitingSampler {
-	// Seed the sampler with ^n, so that its random numbers differ from those of every prompt schedule.
+	// Seed the sampler with ^n, so that its random numbers differ from those of every plain [sampler], whose n is
+	// never negative.
 	s := &waitingSampler{sampler: ex.newSampler(^n), startOf: map[int]int{}}
 	s.postponeRate = s.drawBetween(minPostponeRate, 1)
 	s.waitRate = s.drawBetween(minWaitRate, maxWaitRate)
@@ -64,8 +65,8 @@ func (s *waitingSampler) choose(c choice) (move, error) {
 }
 
 func (s *waitingSampler) chooseMove(c choice) (move, error) {
-	// Take no election steps, which are left to the prompt schedules. Here they would be used up in the first
-	// steps, and make most requests time out.
+	// Take no election steps (see [timeThreadName]), and leave those to the schedules of a plain [sampler]. Here
+	// they would be used up in the first steps, and make most requests time out.
 	c.ready &^= 1 << s.timeThread
 	var stall uint64
 	if s.stallThread != noThread {

@@ -15,7 +15,7 @@ const (
 // output is what the Java process prints. It keeps the last lines, and finds the one with
 // the nodes' addresses.
 type output struct {
-	ready chan []string // gets the URLs, once
+	ready chan []string // receives the nodes' URLs, once, when the process prints their addresses
 
 	mu      sync.Mutex
 	partial []byte   // the beginning of a line

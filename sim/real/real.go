@@ -93,7 +93,8 @@ func (c *Cluster) start(ctx context.Context, jdk, jars string, config Config) er
 	}
 	c.process = process
 	go func() {
-		_ = process.Wait() // its log says more than its exit code
+		// Drop the error, because the process's log says more than its exit code.
+		_ = process.Wait()
 		close(c.exited)
 	}()
 

@@ -49,7 +49,9 @@ func Beside(w io.Writer, simulated, real *result.Result, o Options) error {
 // table row that already shows the expectation.
 func foundValue(c *result.Check) string {
 	values := c.Values
-	if c.Kind == "" { // Code written for an earlier release built this check, and set only Found.
+	if c.Kind == "" {
+		// Parse the values out of Found. A check has no Kind if it was built by code for an earlier release, which
+		// sets only Found.
 		values = recoverOperands(c.Found)
 	}
 	return clean(cmp.Or(strings.Join(values.Items(), ", "), c.Found))

@@ -147,7 +147,8 @@ func causeLines(load string, runs []result.Searches, explained bool) (lines []st
 	counts := outcome.Of(runs...)
 	if !explained && counts.Causes() != (result.Causes{}) {
 		line := fmt.Sprintf("429s of load %q, by cause: %s", load, counts.ListCauses())
-		if counts.Retried429 > 0 { // Only the last attempt of a search has a cause.
+		// List the retried 429s separately, because a cause is recorded only for the last attempt of a search.
+		if counts.Retried429 > 0 {
 			line += fmt.Sprintf(", and %d that led to a backoff", counts.Retried429)
 		}
 		lines = append(lines, line)

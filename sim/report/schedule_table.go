@@ -59,12 +59,14 @@ func shownSchedules(r *result.Result) (schedules []shownSchedule) {
 		switch {
 		case o.Forbidden || r.Exploration.Schedules == 1:
 			add(cmp.Or(outcomeText(&o), o.Schedule), o.Schedule, o.Steps)
-		case failed >= 0: // A check failed in this outcome's schedule, so the table is titled with the check's name.
+		case failed >= 0:
+			// Title the table with the name of the check that has failed in this outcome's schedule.
 			add(r.Checks[failed].Name, o.Schedule, o.Steps)
 		}
 	}
 	for _, c := range r.Checks {
-		if c.Verdict != check.ExpectedFailure { // Only the HTML report shows the steps of a known bug.
+		// Skip expected failures, because only the HTML report shows the steps of a known bug.
+		if c.Verdict != check.ExpectedFailure {
 			add(c.Name, c.Schedule, c.Steps)
 		}
 	}
@@ -130,7 +132,9 @@ func (p *printer) stepTable(of shownSchedule, lines []string) {
 	if (p.Verbose && slices.ContainsFunc(of.steps, hasNumbers)) || of.has(string(probe.SharedGrant)) || of.has(string(probe.SharedReturn)) {
 		p.explain(aboutSteps)
 	}
-	if p.Verbose && of.has(string(probe.ApplierPublished)) { // In other reports, the rows themselves explain the lag.
+	// Explain the registration lag in a footnote only in a verbose report. In other reports, the rows themselves
+	// explain it.
+	if p.Verbose && of.has(string(probe.ApplierPublished)) {
 		p.explain(aboutLag)
 	}
 	if of.has(history.Message) {
@@ -252,8 +256,9 @@ func sharesCondensedRow(previous, s *result.Step) bool {
 	return sharesRow(previous, s) || (minor && threadOf(previous) == threadOf(s) && !startsOrEndsLag(previous))
 }
 
-// texts returns the description of each event in the row. Consecutive equal descriptions are collapsed
-// into one with a count, as in "TEXT×3". Unless inWords is set, an event is described by the name of its step.
+// texts returns the description of each event in the row. Consecutive equal descriptions are collapsed into one with
+// a count, as in "TEXT×3". If inWords is set, the descriptions are prose (see [rowEvents.inWords]). Otherwise they
+// are the events' short texts, such as "wlm.acquired 1/2".
 func (s rowEvents) texts(inWords bool) []string {
 	if inWords {
 		s = s.inWords()
@@ -281,17 +286,22 @@ func (s rowEvents) inWords() rowEvents {
 	var major, minor rowEvents
 	for i, event := range s {
 		switch kind := probe.Step(event.Kind); {
-		case kind == probe.FannedOut && i+1 < len(s) && s[i+1].Kind == string(probe.DataNodeAnswer): // The next event implies this one.
+		case kind == probe.FannedOut && i+1 < len(s) && s[i+1].Kind == string(probe.DataNodeAnswer):
+			// Drop the event that the shard requests were sent, because the data node's response that follows
+			// implies it.
 		case kind == history.Message: // Keep the Text, which is how a schedule names this message.
 			major = append(major, event)
-		case event.Words != "" && slices.Contains(ofNode, event.Kind): // The node does this, and not the row's thread.
+		case event.Words != "" && slices.Contains(ofNode, event.Kind):
+			// Name the node, because it is the node that does this, and not the row's thread.
 			event.Text = event.Node + " " + event.Words
 			major = append(major, event)
 		case event.Words != "":
 			event.Text = narration.WordsOf(&event)
 			major = append(major, event)
-		case kind == history.FaultBegin || kind == history.FaultEnd: // This is a crash, which the node's own events report.
-		case kind == probe.SharedGrant: // Keep this step: only the bucket's owner knows the count.
+		case kind == history.FaultBegin || kind == history.FaultEnd:
+			// Drop the start or end of this fault. It is a crash, which the node's own events report.
+		case kind == probe.SharedGrant:
+			// Keep the grant as a major event, because it has the permit count, which only the bucket's owner knows.
 			event.Text = event.Node + " grants a shared permit" + strings.TrimPrefix(event.Text, event.Kind)
 			major = append(major, event)
 		case kind == probe.SharedReturn:

@@ -84,9 +84,10 @@ func (p *printer) stepRows(r *result.Result, hint string) (omitted []result.Step
 	return omitted
 }
 
-// repeatsRows reports whether a note only repeats rows that the table of steps has shown, so that it can be
-// dropped. omitted has the rows that were not shown in full. A note's rows are those with its subject. If there are
-// none, the note may be about any row, so it is dropped only if the whole table was shown.
+// repeatsRows reports whether a note only repeats rows that the table of steps has shown, so that it can be dropped.
+// omitted has the rows that were not shown in full. A note is about the rows whose [result.StepRow.Subjects] contain
+// the note's Subject. If there is no such row, the note may be about any row, so it is dropped only if the whole
+// table was shown.
 func repeatsRows(note result.Warning, r *result.Result, omitted []result.StepRow) bool {
 	if !note.InRows || len(r.StepRows) == 0 {
 		return false
@@ -183,7 +184,8 @@ func (p *printer) stepLines(rows []stepCells) (lines []string) {
 	for _, actionWidth := range slices.Compact(actionWidths) {
 		aligned := alignSteps(rows, actionWidth, width)
 		fits := overflowing(aligned, width) <= overflowing(lines, width)
-		// Beyond 45% of the width, the results get so narrow that a wider column is chosen only if it saves a line.
+		// If two layouts have equally many lines, prefer the wider column of actions, but only up to 45% of the
+		// table's width. Beyond that, the results get too narrow.
 		asGood := len(aligned) == len(lines) && actionWidth <= width*9/20
 		if lines == nil || (fits && (len(aligned) < len(lines) || asGood)) {
 			lines = aligned

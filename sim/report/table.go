@@ -64,7 +64,9 @@ func (p *printer) describedAbove(rows [][]string, column int) {
 		if text := row[column]; i > 0 && text != "" && columns.Width(text) > room {
 			text = columns.Indent(text, strings.Repeat(" ", start), cmp.Or(p.Width, describedWidth))
 			above[i] = columns.Pad(columns.Lines([][]string{row[:column]}, 0)[0], start) + text
-			for j := range column { // The blanks keep the column as wide as it was.
+			// The cells before the description are now in above[i]. Replace them with blanks here, so that their
+			// columns keep their widths.
+			for j := range column {
 				row[j] = strings.Repeat(" ", columns.Width(row[j]))
 			}
 			row[column] = ""

@@ -49,7 +49,8 @@ func boundary(periods []result.Period, i int) string {
 	for at(i) >= 1000*unit && unit < time.Second {
 		unit *= 10
 	}
-	if at(i).Round(time.Second) >= time.Minute { // A time such as 1m5s is long enough without a fraction.
+	if at(i).Round(time.Second) >= time.Minute {
+		// From a minute on, round to whole seconds. A time such as 1m5s is long enough without a fraction.
 		unit = time.Second
 	}
 	for _, neighbor := range []int{i - 1, i + 1} {

@@ -49,7 +49,9 @@ func unknownMetrics(r *result.Result) (names []string) {
 	if !hasRejected {
 		add(m.Rejected)
 	}
-	if !hasRejected && s.Failed > 0 { // That release counted rejected searches as failed.
+	if !hasRejected && s.Failed > 0 {
+		// The number of errors is unknown too, because a release without a count of rejected searches counted them
+		// as failed.
 		add(m.Errors)
 	}
 	if r.Migrated {

@@ -22,7 +22,8 @@ func ReadKnown(text string) Known {
 	return known
 }
 
-// covers reports whether k explains a difference.
+// covers reports whether k, an entry of [Known], explains the difference d. k must be d's request, or name fields
+// along the path at which the responses differ.
 func covers(k string, d Difference) bool {
 	return k == d.Request || strings.Contains("."+d.Where+".", "."+k+".")
 }

@@ -11,8 +11,10 @@ type contention struct {
 	limit, free int      // the bucket's limit, and how many of its permits are free when the race begins
 	searches    []string // how each of a client's searches ends: finishes, holds or fails
 	mode        string   // the group's resiliency mode; "" picks one that throttles
-	deep        bool     // two preemptions, so that a release can interrupt a rejection
-	kind        limitKind
+	// deep makes sure that the race allows two preemptions, so that one search can release its permit while the
+	// other is being rejected.
+	deep bool
+	kind limitKind
 }
 
 // limitKind is the kind of limit for whose permits the clients compete. Each kind exercises different code in the
@@ -22,8 +24,8 @@ type limitKind int
 const (
 	nodeLimit limitKind = iota
 	sharedLimit
-	rollbackLimit // a node limit under acquire: rollback
-	overflowLimit // a shared limit behind a full node limit
+	rollbackLimit // a node limit, with the switch "acquire: rollback"; see wlm.AcquireRollback
+	overflowLimit // a shared limit that searches use once a node limit of 1 is full
 	limitKinds
 )
 

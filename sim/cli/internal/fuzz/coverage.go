@@ -19,7 +19,7 @@ import (
 // Coverage divides names into those that some test reached and the others.
 type Coverage struct{ Reached, Missed []string }
 
-// String counts what was reached, and names the rest.
+// String says how many names were reached, and lists those that were not.
 func (c Coverage) String() string {
 	if len(c.Missed) == 0 {
 		return fmt.Sprintf("all %d reached", len(c.Reached))
@@ -36,7 +36,7 @@ func (c *Coverage) add(name string, reached bool) {
 	}
 }
 
-// Steps returns the coverage of the named steps.
+// Steps returns which of the marked points in a node's code (see [probe.Steps]) the tests have reached.
 func Steps(results []*result.Result) (c Coverage) {
 	for _, step := range probe.Steps() {
 		reachesStep := func(r *result.Result) bool { return slices.Contains(r.Reached, string(step)) }
@@ -55,7 +55,8 @@ func Invariants(results []*result.Result) (c Coverage) {
 	return c
 }
 
-// RarePathsOf counts the rare paths of replication in the history of a cluster.
+// RarePathsOf counts how often a cluster's history took each rare code path of replication, such as installing a
+// snapshot (see package [rarepath]).
 func RarePathsOf(events []history.Event) rarepath.Counts {
 	counts := rarepath.Counts{}
 	counter := rarepath.NewCounter(counts)
@@ -67,7 +68,7 @@ func RarePathsOf(events []history.Event) rarepath.Counts {
 	return counts
 }
 
-// RarePaths sums up the rare paths of all tests.
+// RarePaths returns a text that says how often the tests together took each rare code path (see package [rarepath]).
 func RarePaths(results []*result.Result) string {
 	sum := rarepath.Counts{}
 	for _, r := range results {
@@ -100,7 +101,8 @@ func exercises(r *result.Result, invariant scenario.Invariant) bool {
 	})
 }
 
-// Recorder collects the named steps that one test reaches. It is safe for concurrent use.
+// Recorder collects the marked points in a node's code (see [probe.Steps]) that one test reaches. It is safe for
+// concurrent use.
 type Recorder struct{ seen sync.Map }
 
 // Reach records a step.

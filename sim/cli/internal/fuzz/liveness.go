@@ -35,7 +35,8 @@ func (w *episodeWriter) healMajority(outsider string) {
 	if other := pick(w.generator, core...); other != behind && w.chance(50) {
 		w.step(2*time.Second, "%s, for: %v", w.outage(other), healed-2*time.Second)
 	}
-	// This is the write that the manager misses. The setting and its value are arbitrary.
+	// Send a write while the manager "behind" has its outage, so that this manager misses the write. The setting and
+	// its value are arbitrary.
 	w.step(time.Second, "put_settings: {search.max_keep_alive: 1h}, via: %s", outsider)
 
 	loss, deadline := "crash: "+outsider, healed+livenessDeadline
@@ -50,8 +51,9 @@ func (w *episodeWriter) healMajority(outsider string) {
 	lost := 2*time.Second + w.upTo(time.Second)
 	w.step(lost, "%s, for: %v", loss, deadline+2*time.Second-lost)
 
-	// The number of members is a lower bound: a node that missed the news may still count the outsider.
-	// The request is a read, since a write may wait in the leader's queue for a silent outsider.
+	// Expect each node of the core to have a leader and to respond. Require only a minimum number of members,
+	// because a node may not have heard yet that the outsider is gone. Send a read and not a write, because a write
+	// may wait in the leader's queue for a silent outsider.
 	w.printf("  # Only %s is still away. All other faults ended %v earlier.", outsider, deadline-healed)
 	for _, node := range core {
 		hasLeader := fmt.Sprintf("state.%s.leader in [%q, %q]", node, voters[0], voters[1])

@@ -31,7 +31,7 @@ func (w *episodeWriter) write(at time.Duration, step, id, via string) {
 	}
 }
 
-// writeStep is [episodeWriter.write] through any node, for a step that has no id yet.
+// writeStep formats a step, gives it a new id, and passes it to [episodeWriter.write] with a random node.
 func (w *episodeWriter) writeStep(at time.Duration, format string, args ...any) {
 	id := w.newID()
 	w.write(at, fmt.Sprintf(format, args...)+", id: "+id, id, w.anyNode())

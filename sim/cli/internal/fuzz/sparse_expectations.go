@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Around a fault, the invariants accept any search that fails or lingers. The generator knows which faults a test
-// has, so it can expect more.
+// Around a fault, the invariants accept any search that fails or lingers. The generator of a [sparse] cluster knows
+// which faults its test has, so the functions in this file add stricter expectations.
 
 // cancellationBound is how long a coordinator may keep the permit of a cancelled search. The bound allows for the
 // second that the coordinator waits for silent nodes to free the contexts of a scroll.
@@ -32,8 +32,8 @@ func (s *sparse) expectCancellation() {
 		isSilent := f.node != "c1" && f.action == s.pause(f.node).action
 		return f.start <= released && f.effect >= slows && !isSilent
 	}
-	// Under OpenSearch's failure detection, the coordinator waits even for a silent node, so no release is
-	// expected.
+	// Expect the cancelled search to have released its permit, unless something can slow that down. Under
+	// OpenSearch's failure detection, for example, the coordinator waits even for a silent node.
 	if !s.openSearchDetection && !slices.ContainsFunc(s.faults, slowsDown) {
 		s.step(released, "expect: permits.c1.watched.held == 0")
 	}

@@ -23,7 +23,7 @@ type faultEffect int
 const (
 	separates faultEffect = iota // Two nodes cannot reach each other, but both stay members.
 	isolates                     // Nodes can take each other for dead.
-	slows                        // In addition, a node that responds can be slow.
+	slows                        // Besides what isolates allows, a node that responds can be slow.
 	restarts                     // The node loses all that it had in memory.
 )
 
@@ -48,7 +48,8 @@ func (s *sparse) drawFaults() {
 	}
 	favorite := s.data[0]
 	if len(s.managers) > 1 {
-		favorite = "m1" // It is the first leader, and can be replaced.
+		// Aim more faults at m1, because it is the first leader and another manager can replace it.
+		favorite = "m1"
 	}
 	for range 2 + s.IntN(2) {
 		f := pick(s.generator, kinds...)(pick(s.generator, s.anyNode(), s.anyNode(), favorite))

@@ -118,7 +118,7 @@ func (s *sparse) hold(h stepHold) {
 	}
 }
 
-// stepHold is a period in which a node waits at a named step.
+// stepHold is a period in which a node is blocked whenever it reaches a certain point in its code (a [probe.Step]).
 type stepHold struct {
 	step     probe.Step
 	node     string
@@ -129,8 +129,9 @@ func (h stepHold) overlaps(other stepHold) bool {
 	return h.step == other.step && h.node == other.node && h.from <= other.to && other.from <= h.to
 }
 
-// groupWrite creates, updates or deletes a group that no search uses. The reads of [sparse.observe] show
-// whether it took effect, and a creation or deletion that runs twice fails the second time.
+// groupWrite creates, updates or deletes a group that no search uses. The reads of [sparse.observe] show whether the
+// write took effect. If a bug made the cluster execute a creation or deletion twice, the second execution would
+// fail.
 func (s *sparse) groupWrite(f sparseFault) {
 	r := s.pendingWrite(f)
 	group := pick(s.generator, "w0", "w1", "w2")
