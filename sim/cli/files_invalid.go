@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"path/filepath"
 
 	"github.com/wlmsim/wlmsim/sim/internal/ciformat"
 )
@@ -20,16 +21,23 @@ func countInvalid(what string, files []ciformat.InvalidFile, total int) error {
 	return usageError{invalidFilesError{fmt.Errorf("%s: %d of %d", what, len(files), total), files}}
 }
 
-// joinInvalid returns a usage error with the error of each file, or nil if there are no files.
+// joinInvalid returns a usage error with the error of each file, or nil if there are no files. A path that occurs
+// twice is reported once.
 func joinInvalid(files []ciformat.InvalidFile) error {
 	if len(files) == 0 {
 		return nil
 	}
 	var errs []error
+	var distinct []ciformat.InvalidFile
+	seen := map[string]bool{}
 	for _, f := range files {
-		errs = append(errs, f.Err)
+		if clean := filepath.Clean(f.Path); !seen[clean] {
+			seen[clean] = true
+			distinct = append(distinct, f)
+			errs = append(errs, f.Err)
+		}
 	}
-	return usageError{invalidFilesError{errors.Join(errs...), files}}
+	return usageError{invalidFilesError{errors.Join(errs...), distinct}}
 }
 
 // reportInvalid writes a report that lists the invalid files, if err is an [invalidFilesError] and --format is one
