@@ -38,6 +38,15 @@ func (l *line) shift(spaces int) {
 	l.keyOffset += spaces
 }
 
+// toggleDash adds or removes the dash before the line's key, and keeps the line's indentation.
+func (l *line) toggleDash() {
+	l.isItem = !l.isItem
+	l.keyOffset = l.indent
+	if l.isItem {
+		l.keyOffset += len("- ")
+	}
+}
+
 func contentLines(text string) (lines []line) {
 	number := 0
 	openBrackets := 0
