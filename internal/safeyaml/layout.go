@@ -50,8 +50,8 @@ func (l *line) toggleDash() {
 func contentLines(text string) (lines []line) {
 	number := 0
 	openBrackets := 0
-	// While the lines may belong to a multi-line string (after | or >), literalOffset is the offset of its key.
-	// Otherwise it is -1.
+	// While the lines may belong to a multi-line string (after | or >), a line is part of that string if it is
+	// indented further than literalOffset. Otherwise literalOffset is -1.
 	literalOffset := -1
 	for raw := range strings.Lines(text) {
 		number++
@@ -65,6 +65,9 @@ func contentLines(text string) (lines []line) {
 		case openBrackets > 0:
 			openBrackets += unclosedBrackets(content)
 		case literalOffset >= 0 && indent > literalOffset:
+			if above := lines[len(lines)-1]; above.startsEntry() { // The string's first line sets its indentation.
+				literalOffset = indent - 1
+			}
 		default:
 			l.isItem = strings.HasPrefix(raw[indent:], "- ")
 			value := strings.TrimLeft(content, "- ")

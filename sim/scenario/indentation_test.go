@@ -132,6 +132,14 @@ func TestBlameGoesToTheLineThatWasChanged(t *testing.T) {
 			"a file that indents only its nested lists", "steps:\n- {search: a}\nunder:\n  reviewed:\n    - a == 200\n    - a != 429\n  - a != 503",
 			`5:5: wrong indentation: either the list item on line 5 or the list item on line 7`,
 		},
+		{
+			"a key after a multi-line string", "about: >\n  text\n cluster:\n  nodes: 3",
+			`3:2: wrong indentation: key "cluster" starts in column 2, but key "about" on line 1`,
+		},
+		{
+			"an item's first line that is too deep", "about: >\n  text\nsteps:\n     - at: 1s\n    search: a\n  - at: 3s\n    search: c",
+			`4:6: wrong indentation`,
+		},
 		{"a stray dash", "steps:\n  - {at: 1s, search: a}\n- expect:\n  - a == 200", `3:1: unexpected dash: key "expect"`},
 		{"a missing dash", "steps:\n  at: 1s\n    search: a\n  - at: 2s\n    search: b", `2:3: missing dash: key "at"`},
 	} {
