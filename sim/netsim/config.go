@@ -36,8 +36,9 @@ type Config struct {
 	Retransmit time.Duration
 	// Taps receive every byte that is sent. Default: none.
 	Taps []Tap
-	// Observe is called after each event, in order, by the network's goroutine. It must
-	// not block or call Close. Default: none.
+	// Observe is called after each event, in order, by the network's goroutine. For a message that
+	// [Network.Deliver] delivers, it is called by the caller's goroutine instead. It must not block
+	// or call Close. Default: none.
 	Observe func(Delivery)
 }
 

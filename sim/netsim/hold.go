@@ -12,7 +12,8 @@ import (
 // network.
 //
 // Bytes that are sent at the same time on a stream are one message. Datagrams are not held, nor are
-// messages that are already in flight or that have no reader. During a partition, a message is only
+// messages that have no reader. In each direction of a stream, the first message that is already in
+// flight is not held either, but the messages behind it are. During a partition, a message is only
 // held once the partition has healed.
 //
 // HoldBack(nil) ends this: the held messages arrive at once.
@@ -62,8 +63,9 @@ func (n *Network) Deliver(d Delivery) bool {
 	return happened
 }
 
-// Due returns the time until the next arrival that is not held, or false if there is
-// none.
+// Due returns the time until the next scheduled arrival, or false if there is none. A held message
+// is not scheduled. The arrival may turn out not to happen, because its connection has closed or a
+// partition delays it.
 func (n *Network) Due() (time.Duration, bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -69,7 +69,8 @@ func (w *world) recordLead(a *scenario.Action, began time.Duration, failure stri
 	}
 }
 
-// The library hashicorp/raft has no error values for a failed transfer, only these texts.
+// The library hashicorp/raft has no error values for these failures of a transfer, so they are recognized by their
+// texts.
 const (
 	raftTimeout     = "leadership transfer timeout"
 	raftNoPeer      = "cannot find peer"

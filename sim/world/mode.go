@@ -89,8 +89,9 @@ func standaloneMode() mode {
 }
 
 // exploredMode returns the mode of [Exploration.Execute], for one node or a whole cluster as the
-// file says. Messages are never lost and take one nanosecond, so that the order of events depends
-// on the [Explorer] alone, and not on random latencies.
+// file says. Unless the file injects a fault, messages between nodes are never lost and take one
+// nanosecond, so that the order of events depends on the [Explorer] alone, and not on random
+// latencies.
 func exploredMode(f *scenario.File, e Explorer) mode {
 	m := standaloneMode()
 	if f.Explore.Node == "" {

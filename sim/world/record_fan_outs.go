@@ -18,8 +18,8 @@ type fanOuts struct {
 	started map[string]bool          // by search; false if the search ended without any shard request
 	awaited map[string]chan struct{} // by search; closed when the search is added to started
 	// If onlyAwaited is true, searches that are not in awaited are ignored, since loads can send millions. It is
-	// false in the [Exploration] of a single node, which has no loads. There, adding each search to awaited
-	// beforehand would take the recorder's mutex in every explored interleaving.
+	// false for the node of [StartAlone], which has no loads. There, adding each search to awaited beforehand
+	// would take the recorder's mutex in every interleaving that a test explores.
 	onlyAwaited bool
 }
 

@@ -51,7 +51,8 @@ func StartAlone(f *scenario.File, o Options) (*Alone, error) {
 	return &Alone{&Cluster{w}, r}, w.player.Start()
 }
 
-// AwaitRequests waits until every request that was sent to the node has its response.
+// AwaitRequests waits until every request of [Cluster.Begin] and [Cluster.BeginSearch] has its response. It does
+// not wait for calls that a test makes on the node directly.
 func (a *Alone) AwaitRequests() { a.w.player.Clients.Wait() }
 
 // Judge waits until the node is idle, and returns a result with the verdict of each invariant. It

@@ -62,6 +62,8 @@ func (sc *scenarioCluster) populate() error {
 
 // awaitApplied waits until every node has applied what is committed now. A write waits for that too, but only
 // until the publish timeout. The file may have set that timeout shorter than its delays or its latency.
+// awaitApplied returns at once if no node reports its commits, as in an exploration, or if "cluster.delays"
+// simulates a hang.
 func (sc *scenarioCluster) awaitApplied() {
 	latest := sc.commits.latest()
 	if latest == nil || sc.stateDelays.hangs {

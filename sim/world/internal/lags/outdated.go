@@ -154,10 +154,10 @@ func (t *Tracker) reasonLocked(n *progress) string {
 	return "the leader applies an update last, and was waiting for " + listNames(awaited)
 }
 
-// Outdated helps to explain a 429 on a node. It returns nil unless the node's limit of the group is outdated
-// now, or an update of that limit is pending. Whether that lasts long enough to matter is only known later. So
-// the result is a function to call after the run. It returns a clause for the explanation, or "" if the time
-// was too short.
+// Outdated helps to explain a 429 on a node. It returns nil except in three cases: the node's limit of the
+// group is outdated now, one of the holders has an outdated shared limit that is too high, or an update of the
+// limit is pending. Whether that lasts long enough to matter is only known later. So the result is a function
+// to call after the run. It returns a clause for the explanation, or "" if the time was too short.
 //
 // holders has the coordinators whose searches hold the bucket's shared permits. Their limits matter too: the
 // owner applies the limit in each request, so a coordinator that still has a higher limit can keep the bucket
