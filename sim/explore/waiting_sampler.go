@@ -2,10 +2,11 @@ package explore
 
 // waitingSampler chooses a random schedule of a whole cluster in which time passes between actions.
 //
-// With a [sampler] alone, an actor that has not begun is always ready, so the clock stands still
-// until every actor has. No search would end before the next one begins, and no crashed node would
-// be replaced. This chooser therefore postpones actions. While only postponed actions are ready, the
-// cluster is idle, and the chooser either waits (see [execution.canWait]) or begins one of them.
+// With a [sampler] alone, an actor that has not begun is always ready, so until every actor has
+// begun, only an election step or the stall advances the clock. Without those, no search would end
+// before the next one begins, and no crashed node would be replaced. This chooser therefore
+// postpones actions. While only postponed actions are ready, the cluster is idle, and the chooser
+// either waits (see [execution.canWait]) or begins one of them.
 type waitingSampler struct {
 	*sampler
 	// postponeRate is the probability that an action is postponed until the cluster is idle. waitRate is the
@@ -65,8 +66,9 @@ func (s *waitingSampler) choose(c choice) (move, error) {
 }
 
 func (s *waitingSampler) chooseMove(c choice) (move, error) {
-	// Take no election steps (see [timeThreadName]), and leave those to the schedules of a plain [sampler]. Here
-	// they would be used up in the first steps, and make most requests time out.
+	// Keep the thread [timeThreadName] from competing with the other threads. Its election steps would be used up
+	// in the first steps, and make most requests time out. The thread runs only when the cluster is idle, as a wait
+	// below. If the schedule has an election step left, that wait is taken as an election step.
 	c.ready &^= 1 << s.timeThread
 	var stall uint64
 	if s.stallThread != noThread {

@@ -65,7 +65,8 @@ func shownSchedules(r *result.Result) (schedules []shownSchedule) {
 		}
 	}
 	for _, c := range r.Checks {
-		// Skip expected failures, because only the HTML report shows the steps of a known bug.
+		// Skip expected failures. The text report shows the steps of a known bug only if its schedule is shown for
+		// another reason, as in a replay.
 		if c.Verdict != check.ExpectedFailure {
 			add(c.Name, c.Schedule, c.Steps)
 		}
@@ -280,7 +281,8 @@ func (s rowEvents) texts(inWords bool) []string {
 
 // inWords returns the row's events, with each Text replaced by the event's description for people (see
 // [result.Step.Words]). A named step without such a description is a minor detail, which is left out unless the row
-// has nothing else.
+// has nothing else. The exceptions are [probe.SharedGrant] and [probe.SharedReturn], which get their descriptions
+// here and are always kept.
 func (s rowEvents) inWords() rowEvents {
 	ofNode := []string{history.NodeStarted, history.NodeCrashed, history.NodeStopped, history.ReplicaEvent, history.MessageLost, history.Panicked}
 	var major, minor rowEvents

@@ -17,8 +17,8 @@ import (
 const (
 	// stepsWidth is the width of the table of steps if there is no terminal.
 	stepsWidth = 80
-	// These are the most lines that the table may have in a passed run, and in any other run. The table then fits
-	// on a screen of 24 rows, together with the verdict and a failed check.
+	// These are the most lines that the table may have in a passed run, and in any other run, unless the report is
+	// verbose. The table then fits on a screen of 24 rows, together with the verdict and a failed check.
 	passedTableLines = 21
 	failedTableLines = 16
 	// maxClause is the width at which each clause of a step's result, such as an error's reason, is cut off, unless

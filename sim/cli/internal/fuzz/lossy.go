@@ -4,7 +4,7 @@ import "time"
 
 // writeLossyCluster writes a cluster whose network loses packets throughout the run, so that messages
 // are lost and members are dropped without any injected fault. Since any request may fail, the test has
-// no expectations, and no step that depends on another.
+// no expectations, and no search uses a scroll or point in time that an earlier step must have opened.
 func (g *generator) writeLossyCluster() {
 	t := &episodeWriter{generator: g, now: time.Second}
 	t.writeNodes()
