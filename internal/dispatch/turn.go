@@ -11,8 +11,9 @@ import (
 // multi-search has a nil Turn, whose methods do nothing.
 type Turn struct {
 	// Tag is the workload group header of this item of the multi-search, or "". A later item inherits the header
-	// if it has waited because of max_concurrent_searches, and starts when this item ends. The coordinator sets
-	// Tag before the search returns, but only if the switch MultiSearchTag enables that inheritance.
+	// if it has waited because of max_concurrent_searches, and starts when this item ends. A header that the
+	// client sent takes precedence. The coordinator sets Tag before the search returns, but only if the switch
+	// MultiSearchTag enables that inheritance.
 	Tag string
 	// Number is the item's position, from 0.
 	Number int
@@ -31,7 +32,8 @@ func NewTurn(previous *Turn) *Turn {
 	return t
 }
 
-// Wait blocks until the previous item of the multi-search has called [Turn.Pass], and one [Tick] has gone by.
+// Wait blocks until the previous item of the multi-search has called [Turn.Pass], and one [Tick] has gone by. For
+// the first item, it returns at once.
 func (t *Turn) Wait() {
 	if t != nil && t.previous != nil {
 		<-t.previous.passed

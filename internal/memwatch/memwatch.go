@@ -15,7 +15,8 @@ import (
 const interval = 20 * time.Millisecond
 
 // Watch calls exit, on another goroutine, when seven eighths of the available memory are used.
-// From five eighths on, garbage is collected more often. stop undoes both.
+// From five eighths on, garbage is collected more often. stop undoes both. Watch does not call exit
+// while the process has less than [smallProcess] bytes resident.
 func Watch(exit func(error)) (stop func()) {
 	root := os.DirFS("/")
 	limits := readLimits(root)

@@ -11,7 +11,8 @@ import (
 // LimitSoftly sets Go's soft memory limit to soft bytes until stop is called.
 //
 // A process that needs more than the limit would spend most of its time collecting garbage. So the
-// limit is adjusted twice a second, to stay at least garbagePercent above the memory in use.
+// limit is adjusted twice a second, to stay at least garbagePercent above the memory in use. But it
+// never exceeds the limit that applied before the call.
 func LimitSoftly(soft, garbagePercent int64) (stop func()) {
 	// Read the current limit, which a negative argument does without changing it. Never set a higher limit than
 	// this ceiling, because the process may have derived it from the available memory.

@@ -18,9 +18,9 @@ func Test(t *testing.T, f func(*testing.T)) {
 }
 
 // Guard is for a synctest bubble that a library starts itself, without calling [Test]. Call Guard before that
-// bubble starts, and call end afterwards. In the deterministic build, it seeds the bubble's schedule. In any
-// build, it avoids a crash of Go 1.26's race detector; see package unseeded. A property test should pass the same
-// seed each time, so that its failure recurs during shrinking.
+// bubble starts, and call end afterwards. In the deterministic build, it seeds the bubble's schedule, unless
+// WLMSIM_STARTUP_SEED is "random". In any build, it avoids a crash of Go 1.26's race detector; see package
+// unseeded. A property test should pass the same seed each time, so that its failure recurs during shrinking.
 func Guard(seed uint64) (end func()) {
 	if !exact.Enabled || testenv.Unseeded() {
 		return unseeded.Guard()

@@ -23,7 +23,9 @@ type (
 func (c *LiveCluster) Status() *LiveStatus { return c.control.Status(context.Background()) }
 
 // Stop makes a node leave the cluster and shut down, like the scenario step "leave". In all fault methods of
-// LiveCluster, node is a name, "leader" or "all", and the test fails if the fault cannot be injected.
+// LiveCluster, node is a name, "leader", "owner of GROUP" or "all". The test fails if the fault cannot be
+// injected. But Stop and Start only log a message if they cannot finish because of the node's state, as when Stop
+// finds the node killed or Start finds it paused.
 func (c *LiveCluster) Stop(node string) {
 	c.t.Helper()
 	c.command("stop", control.Request{Node: node})

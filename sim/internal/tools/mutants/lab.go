@@ -126,7 +126,7 @@ var columns = [...]string{"fuzz", "scenarios", "explorations", "tests"}
 type findings [len(columns)]string
 
 // checkAll runs every check on a mutant, and stops each kind of check as soon as it has caught the mutant. The
-// tests are those of the packages that the patch changes.
+// tests are those of the packages that the patch changes, except the Interleaved tests.
 func (l *lab) checkAll(ctx context.Context, m *mutant) (found findings, err error) {
 	program, err := l.build(ctx, m)
 	if err != nil {
