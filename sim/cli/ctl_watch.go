@@ -132,8 +132,8 @@ func updateObstacles(s *control.Status, target control.Target) (obstacles []stri
 	return obstacles
 }
 
-// isUpdateStep reports whether a named step (a point at which a node can be held) is reached only by updates of the
-// cluster state, and never by searches.
+// isUpdateStep reports whether a named step (a point at which a node can be held) is part of an update of the
+// cluster state, as opposed to the execution of a search.
 func isUpdateStep(step probe.Step) bool {
 	return strings.HasPrefix(string(step), "applier.") ||
 		slices.Contains([]probe.Step{probe.ClusterProposed, probe.MapWriteBegin, probe.MapWriteEnd}, step)

@@ -10,7 +10,8 @@ import (
 
 // These are the exit codes of wlmsim. Users' scripts depend on them, so they must not change.
 const (
-	// exitPassed means that the command succeeded and every check passed.
+	// exitPassed means that the command succeeded, and no check failed or was inconclusive. There may be expected
+	// failures, and checks with the verdict "not checked".
 	exitPassed = 0
 	// exitFailed means that an invariant or expectation failed, or that `explore` found an outcome
 	// that the scenario forbids. For `diff`, it means that the results differ.

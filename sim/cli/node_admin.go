@@ -20,8 +20,8 @@ func (f *nodeFlags) checkAdmins(users map[string]rest.User) error {
 	return nil
 }
 
-// warnWithoutAdmins prints a warning if the cluster is reachable from other machines and --admin is
-// not set. Every user who can log in is then an administrator.
+// warnWithoutAdmins prints a warning if the cluster has a users file and is reachable from other machines, but
+// --admin is not set. Every user who can log in is then an administrator.
 func (f *nodeFlags) warnWithoutAdmins(log io.Writer, addresses ...string) {
 	if f.users != "" && len(f.admins) == 0 && slices.ContainsFunc(addresses, offLoopback) {
 		fmt.Fprintln(log,

@@ -10,7 +10,7 @@ import (
 func withParent(ctx context.Context) (_ context.Context, stop context.CancelFunc) {
 	ctx, stop = context.WithCancel(ctx)
 	parent, err := os.FindProcess(os.Getppid())
-	// If the parent process cannot be found, it has already exited.
+	// If the parent process cannot be opened, assume that it has already exited.
 	if err != nil {
 		stop()
 		return ctx, stop

@@ -54,7 +54,8 @@ func (l outdatedLog) update(outdated map[string]outdatedLines, now time.Time) (d
 // logOutdated logs the nodes that keep an outdated limit, a deleted group or an ended injected failure.
 func (n *narrator) logOutdated(s *Status) {
 	now, outdated := time.Now(), map[string]outdatedLines{}
-	// Do not log that a starting node lacks a group, because such a node has not caught up with the cluster yet.
+	// If only starting nodes lack a group, that is no reason to log it. Such nodes have not caught up with the
+	// cluster yet.
 	hasStarted := func(name string) bool { return s.Node(name).State != Starting }
 	for _, g := range s.Groups {
 		if g.Outdated == nil && !slices.ContainsFunc(g.Unpublished, hasStarted) {

@@ -11,7 +11,7 @@ import (
 type pause struct {
 	resume func()
 	report *Report // the member's last report before the pause
-	calls  []Call  // the calls to make when the pause ends; accessed only in jobs, see [Controller.inTurn]
+	calls  []Call  // the calls to make when the pause ends; accessed only on the goroutine of [Controller.runJobs]
 }
 
 // pauseNodes executes the command pause, which corresponds to a scenario's pause step.

@@ -54,8 +54,8 @@ func PathKey(file string) string {
 	return path.Clean(strings.ReplaceAll(file, `\`, "/"))
 }
 
-// Options returns the flags of a result's [Subject] that vary its run, other than --seed and --profile. Each
-// includes its value, as in "--set groups.g.node_limit=1", with POSIX quotes on every system.
+// Options returns the flags of a result's [Subject] that vary its run, other than --seed, --profile and
+// --opensearch. Each includes its value, as in "--set groups.g.node_limit=1", with POSIX quotes on every system.
 func Options(r *result.Result) (options []string) {
 	words := shellsyntax.Split(respell(Subject(r)))
 	for i, flag := range words {

@@ -13,8 +13,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// runningNode returns the status of the named node, and fails if that node is not running. The name may be
-// "leader". If it is "", the result is the leader or, if there is none, the first running node.
+// runningNode returns the status of the named node, and fails if that node has no report, as when it is down. A
+// paused or starting node counts as running. The name may be "leader". If it is "", the result is the leader or, if
+// there is none, the first running node.
 func runningNode(status *control.Status, name string) (*control.NodeStatus, error) {
 	if name == scenario.Leader {
 		if name = control.ResolveLeader(status); name == "" {

@@ -225,8 +225,8 @@ func (z *fuzzer) runTask(ctx context.Context, task campaign.Task, test Test) (*r
 	return results[0], nil
 }
 
-// report prints the results and a summary. The text and github formats show only one test for each
-// check that did not pass; the other formats contain every result.
+// report prints the results and a summary. The text and github formats show a test that did not pass only if it had
+// a problem that no earlier test had (see [problemsOf]). The other formats contain every result.
 func (z *fuzzer) report(finished outcome) error {
 	if z.Format != "text" && z.Format != "github" {
 		resultsErr := z.write(finished, z.progress.total)

@@ -34,8 +34,8 @@ type Dir struct {
 }
 
 // Open creates the directory if necessary, and changes no file. It fails if the directory has files but no users
-// file, since those files are then not wlmsim's. It also fails if a generated file exists and cannot be
-// overwritten.
+// file, since those files are then not wlmsim's. Hidden files and those of the operating system do not count. Open
+// also fails if a generated file exists and cannot be overwritten.
 func Open(path string) (*Dir, error) {
 	_, err := os.Lstat(path)
 	d := &Dir{path: path, id: rand.Text(), created: err != nil}
