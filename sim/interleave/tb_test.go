@@ -97,6 +97,15 @@ func TestOnlyTheFirstScheduleMaySkip(t *testing.T) {
 		}
 	})
 	o.requireFailure("skip after the first schedule")
+
+	runs := 0
+	o = explore(t, defaults, func(t testing.TB) {
+		runs++
+		if runs == 2 {
+			t.SkipNow()
+		}
+	})
+	o.requireFailure("skip after the first schedule")
 }
 
 func TestFailingTheOuterTestStopsTheExploration(t *testing.T) {
