@@ -107,8 +107,8 @@ func (e *explanation) howToCountSearches() string {
 
 	source := "That is its share in the scenario, so use a lower one if your cluster has searches that the scenario lacks. "
 	if e.q.hasDistortion(scenario.LogPolled) {
-		// Omit the caveat. With polls, the share is taken from the nodes' counters, which include all of the
-		// cluster's searches.
+		// Omit the caveat that the scenario may lack searches. With wlmsim import --poll, the group's share is
+		// taken from the nodes' counters, which include all of the cluster's searches.
 		source = ""
 	}
 	return read + "You must estimate that number, because search.request.took.total in _nodes/stats counts the searches of all groups together. " +

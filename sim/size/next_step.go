@@ -104,7 +104,7 @@ func (q *Question) throttledShare() (share float64) {
 	if polled {
 		sized += throttled
 	}
-	if throttled == 0 || throttled > sized { // A count of 0 means that it is unknown.
+	if throttled == 0 || throttled > sized { // Assume the worst. A count of 0 means that the number of 429s is unknown.
 		return 1
 	}
 	return max(share, float64(throttled)/float64(sized))

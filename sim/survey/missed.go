@@ -94,8 +94,8 @@ func (t *polledTrace) placeInWindow(
 	}
 	unexplained = max(0, unexplained-growth)
 
-	// slots lists each poll interval once for every missed search in it that has no index yet. Shuffling
-	// the list spreads the remaining searches at random.
+	// slots has one entry for each missed search that has no index expression yet. The entry is the poll interval
+	// in which that search ran. Shuffling the list spreads the remaining searches over the intervals at random.
 	var slots []*interval
 	for j := range intervals {
 		slots = append(slots, slices.Repeat([]*interval{&intervals[j]}, intervals[j].missed)...)

@@ -199,9 +199,9 @@ func (t *polledTrace) addNode(p *poll, id string, passed, took time.Duration) {
 	last := t.nodes[id]
 	now := &polledNode{offset: last.offset, first: last.first, total: total, running: map[int64]seenSearch{}}
 
-	// The node read its clock during this poll. If the timestamp says otherwise, the clock has been
-	// stepped, as by NTP, and its offset is measured again. With the old offset, a step back would make
-	// two periods overlap, and a step forward would look like a stall.
+	// Check that the node's timestamp falls within this poll, since the node read its clock during the poll. If it
+	// does not, the clock has been stepped, as by NTP, and its offset is measured again. With the old offset, a
+	// step back would make two periods overlap, and a step forward would look like a long gap between polls.
 	const tolerance = pollInterval
 	earliestStart := time.Duration(0)
 	if at := clock + last.offset; at < passed-took-tolerance || at > passed+tolerance {

@@ -11,8 +11,9 @@ import (
 var apiPath = regexp.MustCompile(
 	`^\s*([A-Z]+ )?[^\s"]*/_(m?search|count|bulk|doc|create|mget|update|\w+_by_query|refresh|cluster|cat|nodes)\b`)
 
-// enoughPaths lets [pathFinder] stop early. It stops once a field has had this many request paths, and some record
-// that counts as a search has had no search's path in that field.
+// enoughPaths lets [pathFinder] stop early. It stops once a field meets two conditions. The field has held this
+// many request paths. And at least one record was counted as a search although the field did not hold a search's
+// path.
 const enoughPaths = 1000
 
 // pathFinder looks for request paths, such as /logs/_search, in fields that are not read as the path, so that the
