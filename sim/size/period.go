@@ -88,8 +88,8 @@ func (s subject) within(p period) subject {
 	return s
 }
 
-// sampleForGoals is [Question.sampleFor], but it keeps the whole log if a goal has a period. The busiest
-// part of the log need not contain that period.
+// sampleForGoals is [Question.sampleFor], but it keeps the whole log if a goal is about a period of time, as
+// logs.from(10m).throttled < 2% is. The busiest part of the log need not contain that period.
 func (q *Question) sampleForGoals(budget, runs int) sample {
 	s := q.sampleFor(budget, runs)
 	if q.goals.any(func(g goal) bool { return g.period.isSet() }) {

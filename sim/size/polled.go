@@ -283,8 +283,8 @@ func (e *explanation) describePollCoverage() (clause string, sawFew bool) {
 	}
 	switch {
 	case fraction >= 0.5 && e.q.throttlesTooManyForPolls():
-		// Say nothing. The percentage leaves out the throttled searches, so a high value would falsely reassure the
-		// reader.
+		// Do not say what percentage of the searches the polls saw. That percentage leaves out the throttled
+		// searches, so a high value would falsely reassure the reader.
 		return "", false
 	case fraction >= 0.5:
 		return fmt.Sprintf(". In all, %s saw %s", polls, amount), false

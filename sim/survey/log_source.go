@@ -19,7 +19,7 @@ type logSource struct {
 	// short has the whole content of a pipe, if that is small enough to keep in memory.
 	short *bytes.Reader
 	// long has the parsed content of a pipe that was too large to keep. It cannot be parsed again, so it was parsed
-	// without the respelled fields that could prevent a merge.
+	// without the respelled fields, such as nodeName for node_name, that could prevent a merge with other logs.
 	long *searchlog.Log
 }
 

@@ -72,7 +72,7 @@ type polledTrace struct {
 
 	seen []seenSearch
 	// intervals has the periods between two polls of a node. To save memory, a period is kept only if polls missed
-	// searches in it, or if it is long enough that it may be a stall.
+	// searches in it, or if it is long enough that it may be left out as a stall; see [polledTrace.leaveOutStalls].
 	intervals []interval
 	// spacings has the time between each successful poll and the one before it.
 	spacings []time.Duration
@@ -254,7 +254,7 @@ func (t *polledTrace) addEnded(node searchlog.Name, last, now *polledNode) {
 		s := last.running[id]
 		s.gone = now.at
 		t.seen = append(t.seen, s)
-		// The node's counter of completed searches does not include scroll requests.
+		// Do not subtract a scroll request, because the node's counter of completed searches does not include it.
 		if s.kind != searchlog.ScrollPage {
 			missed--
 			now.vanished++
@@ -335,9 +335,9 @@ func (t *polledTrace) finish(w *watcher) (*Requests, error) {
 	return t.Requests, nil
 }
 
-// countedOutsideStalls returns how many searches the nodes completed, whether polls saw them or not. It
-// excludes scroll requests, and searches that were missed while polling was stalled. It must be called
-// before [polledTrace.placeMissedSearches], which lowers the counts in t.intervals.
+// countedOutsideStalls returns how many searches the nodes completed, whether polls saw them or not. It excludes
+// scroll requests, and searches that were missed during a stall, which is an unusually long time between two polls.
+// It must be called before [polledTrace.placeMissedSearches], which lowers the counts in t.intervals.
 func (t *polledTrace) countedOutsideStalls() (total int) {
 	for _, s := range t.seen {
 		if s.kind != searchlog.ScrollPage {
@@ -429,7 +429,8 @@ func (t *polledTrace) leaveOutStalls(w *watcher) scenario.Distortion {
 	}
 	w.nameStalledNodes(lostByNode, most)
 
-	// The length of polling is reported in whole seconds, and a stall must not seem longer than that.
+	// Cap the time for which polling stalled at the length of polling, which is reported in whole seconds.
+	// Otherwise the stalls could seem to last longer than polling did.
 	most = min(most, max(time.Second, w.Watched.Round(time.Second)))
 	return scenario.Distortion{
 		Kind:  scenario.LogPollGaps,

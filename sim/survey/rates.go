@@ -213,8 +213,8 @@ func burstSize(intervals []increase, shards int) float64 {
 		expected := rate * i.seconds
 		dispersion += math.Pow(float64(i.total)-expected, 2) / expected / float64(shards*(len(intervals)-1))
 	}
-	// A ratio slightly above 1 can be sampling noise. So bursts are assumed only if it exceeds 1 by a
-	// third, plus a margin that shrinks with more readings.
+	// A ratio of variance to mean that is slightly above 1 can be sampling noise. So bursts are assumed only if it
+	// exceeds 1 by a third, plus a margin that shrinks with more readings.
 	const chance = 1 + 1.0/3
 	if dispersion > chance+4/math.Sqrt(float64(len(intervals))) {
 		return dispersion

@@ -137,9 +137,9 @@ func (t *polledTrace) countUnseen(indices map[string]Index) {
 			}
 		}
 
-		// If an index's counter was reset, its balance starts again at 0. The searches that polls saw in this
-		// window were subtracted, but the counter's growth is unknown, so they were never added. The balance would
-		// otherwise stay negative, and hide searches that polls miss later.
+		// If an index's counter was reset, its count of unexplained searches ([balances]) starts again at 0. The
+		// searches that polls saw in this window were subtracted, but the counter's growth is unknown, so they were
+		// never added. The balance would otherwise stay negative, and hide searches that polls miss later.
 		for _, name := range w.restarted {
 			delete(balance, name)
 		}

@@ -11,7 +11,7 @@ import (
 func countRepeated(searches []Search) (n int) {
 	const (
 		beyondChance = 20 // This many equal searches in a row are no coincidence.
-		maxJumps     = 20 // Each jump back in time costs a scan, and an unsorted log has many.
+		maxJumps     = 20 // Stop after this many jumps back in time. Each costs a scan, and an unsorted log has many.
 	)
 	for i, jumps := 1, 0; i < len(searches) && jumps < maxJumps; i++ {
 		if searches[i-1].Start-searches[i].Start < time.Second {
