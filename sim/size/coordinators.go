@@ -13,8 +13,8 @@ import (
 // Simulating every failure would take too long. So it picks the node with the highest score, which is
 // the sum of:
 //
-//   - for each goal on throttled searches, the node_limit that the logged searches need without the
-//     node;
+//   - for each goal on throttled searches, the node_limit that the logged searches need without the node, provided
+//     that nothing but node_limit is varied ([Question.onlyNodeLimitsVary]);
 //   - for each load that sends its searches through the node ("via"), 1 or the node's weight in that
 //     load.
 func (s *limitSearch) worstNodeToLose(first string) string {

@@ -68,7 +68,8 @@ func (q *Question) pollsCanSize() bool {
 		byPrincipal := slices.ContainsFunc(rules, func(r scenario.Rule) bool { return len(r.Users)+len(r.Roles) > 0 })
 		// A real group without rules can only get searches through the workloadGroupId header. A group that the
 		// import made up may lack rules too, but it stands for certain indices. The resource limits tell the two
-		// apart: a real group always has some, and a made-up group has none.
+		// apart: a real group has some, and a made-up group has none. The exception is a real group that limits
+		// neither CPU nor memory, because the import copies only those two limits. It is taken for a made-up group.
 		onlyByHeader := len(rules) == 0 && g.ResourceLimits != nil
 		return q.sizesGroup(g.Name) && (g.By == cluster.ByRole || byPrincipal || onlyByHeader)
 	}

@@ -17,8 +17,8 @@ var apiPath = regexp.MustCompile(
 const enoughPaths = 1000
 
 // pathFinder looks for request paths, such as /logs/_search, in fields that are not read as the path, so that the
-// user can be told about such a field. If a proxy's log has its paths under an unknown name, every request counts
-// as a search, even a write.
+// user can be told about such a field. If a proxy's log has its paths under an unknown name, even a write counts as
+// a search.
 type pathFinder struct {
 	byField  map[string]*pathCounts
 	current  map[string]string // the paths of the record that is being read, by field
