@@ -15,8 +15,9 @@ import (
 // stack is the stack trace taken in the deferred function that recovered.
 //
 // The place is the innermost line of the user's own code. If the stack has no such line, it is the innermost line
-// outside the standard library. If the user's line has called wlmsim or a library, and the panic was raised there,
-// the mistake can be on either side. The line that raised the panic then follows in parentheses.
+// in a library that the user has chosen, or else the innermost line outside the standard library. If the user's
+// line has called wlmsim or a library, and the panic was raised there, the mistake can be on either side. The line
+// that raised the panic then follows in parentheses.
 func panickedIn(stack string) string {
 	frames := slices.DeleteFunc(framesBelowPanic(stack), func(f runtime.Frame) bool { return stackframe.OriginOf(f) == stackframe.Standard })
 	if len(frames) == 0 {

@@ -42,7 +42,8 @@ func same(a, b Event) bool {
 	if a.Fault.Kind == "" || b.Fault.Kind == "" {
 		a.Fault = b.Fault
 	}
-	a.Values = b.Values // Ignore Values, because Detail has the same facts as text.
+	// Ignore Values. Detail has the same facts as text, except for a shared permit's ID, which no history file has.
+	a.Values = b.Values
 	return a == b
 }
 

@@ -36,8 +36,9 @@ func (t *Tracker) sawAdmitted(search searchID) {
 	t.attempts[id] = attempt
 }
 
-// recordRejectionTimes adds the times of the attempt's 429s to their tallies. It is called only when the attempt
-// or the run ends, because until then [Tracker.sawAdmitted] can still remove a 429.
+// recordRejectionTimes adds the times of the attempt's 429s to their tallies. It is called only when the attempt or
+// the run ends, or a new attempt takes over the ID, because until then [Tracker.sawAdmitted] can still remove a
+// 429.
 func (a trackedAttempt) recordRejectionTimes() {
 	for _, r := range a.rejections {
 		r.tally.times.include(r.at)

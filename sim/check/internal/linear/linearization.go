@@ -195,8 +195,8 @@ func (l *linearization) completeWithWrite(now groupState) bool {
 
 // nextWrites returns the writes that may come next, the most promising first. That is the order of their requests,
 // except that successful writes keep the order in which they were listed. A run lists the writes in the order of
-// their commits, which can differ from the order of their requests after a pause of the leader. A wrong order here
-// only costs steps.
+// their commits, which can differ from the order of their requests after a pause of the leader. With l.followsList,
+// all writes keep the listed order. A wrong order here only costs steps.
 func (l *linearization) nextWrites() (writes []int) {
 	var committed []int
 	for i, s := range l.candidates() {

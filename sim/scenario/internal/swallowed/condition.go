@@ -105,8 +105,8 @@ func suspectDashes(outline string) (suspects []span) {
 }
 
 // isStatus reports whether text is a status that an expectation might name: 0 for no response, or a known HTTP
-// status. 1xx and 3xx do not count, because nodes never send them. A leading minus is ignored, because "-200" is a
-// list item without the space after its dash.
+// status. 1xx and 3xx do not count, because no step's request gets such a response. A leading minus is ignored,
+// because "-200" is a list item without the space after its dash.
 func isStatus(text string) bool {
 	number, err := strconv.Atoi(strings.TrimPrefix(strings.TrimSpace(text), "-"))
 	if err != nil {
