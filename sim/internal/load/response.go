@@ -79,7 +79,7 @@ func Served(r *coordinator.Response) Response {
 
 // ResponseTo returns the response to a search that a node in this process has ended with an error.
 func ResponseTo(err error) Response {
-	// A throttled search skips building the error's text, which would dominate the time of an overloaded run.
+	// Do not build the error's text for a throttled search. That would take most of an overloaded run's time.
 	if rejection, throttled := errors.AsType[*wlm.Rejection](err); throttled {
 		r := Response{Status: http.StatusTooManyRequests, Throttled: true, Cause: outcome.OwnerUnavailable}
 		switch rejection.OwnerReply {

@@ -12,12 +12,13 @@ import (
 type Admission struct {
 	Group   string
 	Limited bool   // The group had a limit in the state that the search has read.
-	By      string // what the limit applies to; "" if the search has requested no permit
-	// LocalBucket and SharedBucket are the hashes of the buckets in which it has requested a permit, or 0.
+	By      string // the limit's "by", such as "username"; "" if the search has requested no permit
+	// LocalBucket and SharedBucket are the hashes of the buckets in which the search has requested a permit.
+	// Each is 0 if there was no such request.
 	LocalBucket, SharedBucket uint64
 	SharedLimit               int
 	OwnerReply                string // such as [wlm.SharedFull]; "" if the history has none
-	OverLimit                 bool   // It got no permit, and its group is not in monitor mode.
+	OverLimit                 bool   // The search got no permit, and its group is not in monitor mode.
 	Admitted                  bool   // The search has begun to run.
 }
 

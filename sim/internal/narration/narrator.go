@@ -28,7 +28,7 @@ type facts struct {
 // Lag is a registration lag. It begins when a node publishes a cluster state, and ends when all its listeners
 // have run, or when it goes down.
 type Lag struct {
-	End       int      // the index of the event that ends it, or the number of events if none does
+	End       int      // the index of the event that ends the lag, or the number of events if none does
 	NewGroups []string // the groups whose counters the throttle's listener has created during the lag
 	// CountersCreated is the index of the event that creates the last of those counters. The lag can go on after it.
 	CountersCreated int

@@ -42,7 +42,7 @@ type Process struct {
 // Counters are the statistics of a group on a node.
 type Counters struct {
 	Exist     bool
-	Throttled int // total_throttled
+	Throttled int // the counter total_throttled of _wlm/stats
 	// OfOtherGroups is the part of Throttled that is due to other groups' searches, which a known bug counts here.
 	OfOtherGroups int
 	// ExistChanged and ThrottledChanged say when those fields last changed.
@@ -51,9 +51,9 @@ type Counters struct {
 
 // Effect says what an event has changed.
 type Effect struct {
-	// Posthumous is set if the event is a named step of a process that has already crashed or stopped. The
-	// goroutines of a simulated process still reach such steps while they exit. A killed process would do nothing,
-	// so the tracker ignores the event.
+	// Posthumous is set if the event is a named step (a point in a node's code that reports when it is reached) of
+	// a process that has already crashed or stopped. The goroutines of a simulated process still reach such steps
+	// while they exit. A killed process would do nothing, so the tracker ignores the event.
 	Posthumous bool
 	// Permit is the permit that was acquired, granted, released or freed, or nil.
 	Permit *Permit

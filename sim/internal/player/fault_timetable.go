@@ -21,7 +21,7 @@ type timetable struct {
 // An instant has the file's faults and "end" steps that are planned for one time. unstarted lists the faults that
 // the player has not tried to start yet.
 type instant struct {
-	unstarted []*scenario.Action // faults
+	unstarted []*scenario.Action // the faults that the player has not tried to start yet
 	started   chan struct{}      // started is closed when unstarted becomes empty.
 	endedIDs  []string           // the IDs that the "end" steps name
 }

@@ -98,7 +98,8 @@ func (p *Player) rowText(a *scenario.Action) string {
 		addIf(len(a.Expect) > 1, "(and %s)", english.Count(len(a.Expect)-1, "more check"))
 	}
 
-	// Limits and counters are per node, so the node of a search or of get_stats always matters.
+	// Always name the node of a search or of get_stats, because limits and counters are per node. For other
+	// requests, name the node only if it is not the default.
 	if r := a.Request(); r != nil {
 		addIf(a.Search != nil || a.GetStats != nil || r.Via != p.defaultVia(), "via %s", r.Via)
 	}

@@ -74,7 +74,7 @@ func (a *answers) all() map[string]any {
 // Resume copies the group and rule IDs and the stored responses from another player, so that p can
 // continue where that player stopped. It must be called before [Player.Start].
 func (p *Player) Resume(from *Player) {
-	// p is a zero Player if the caller only uses it to store the copy.
+	// Create the IDs if p is a zero Player, which the caller uses only to store the copy.
 	if p.IDs == nil {
 		p.IDs = &IDs{}
 	}

@@ -155,7 +155,7 @@ func (w returnedWrite) placeAfter(earlier []placedWrite) placedWrite {
 	switch candidates := w.receipt.InvalidIn; {
 	case placed.after > 0:
 		placed.before = min(placed.before, placed.after-1)
-	case w.outcome == writeUnknown: // It was never committed, and no error says which state it met.
+	case w.outcome == writeUnknown: // The write was never committed, and no error says which state it met.
 		placed.before = unseen
 	case len(candidates) > 0:
 		first := 0

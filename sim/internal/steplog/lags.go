@@ -24,7 +24,7 @@ type lag struct {
 	newGroups   []string // IDs of the groups that had no counters at the lag's first search
 	searched    bool     // The node has begun or counted a search during the lag.
 	stepsBefore int      // number of steps that had started before the lag
-	count       int      // how many lags are shown as this one; see [lags.end]
+	count       int      // how many consecutive lags the table merges into this entry; see [lags.end]
 
 	created map[string]time.Duration // when each of newGroups got its counters, if it did
 }
@@ -32,7 +32,7 @@ type lag struct {
 // lags collects the registration lags during which a node has handled a search. The table omits all others.
 type lags struct {
 	open   map[string]*lag // by node
-	latest map[string]*lag // each node's last entry of shown
+	latest map[string]*lag // by node: the node's most recent lag in the slice shown
 	shown  []*lag
 }
 
@@ -45,7 +45,7 @@ func (l *lags) begin(e *history.Event, now moment, steps int) {
 	l.open[e.Node] = &lag{node: e.Node, version: e.Version, from: now, stepsBefore: steps, count: 1}
 }
 
-// countersChanged records that a node has created a group's counters, or deleted them if they existed.
+// countersChanged records that a node has created or deleted a group's counters.
 func (l *lags) countersChanged(e *history.Event, at time.Duration) {
 	if current := l.open[e.Node]; current != nil && current.searched {
 		current.created[e.Group] = at

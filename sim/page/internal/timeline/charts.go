@@ -157,7 +157,8 @@ func (cs *charts) request(e *history.Event, node string, c *Client) {
 	}
 	c.Buckets = append(c.Buckets, b.place)
 
-	// If the result has no record of the limits, these requests are the only evidence of a change.
+	// Take the bucket's limit from this request for a permit. If the result has no record of the limits, such
+	// requests are the only evidence that a limit has changed.
 	if b.Limit == nil || e.Version >= group.version {
 		group.version = max(group.version, e.Version)
 		b.setLimit(e.At, e.Limit)

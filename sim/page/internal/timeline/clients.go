@@ -37,7 +37,7 @@ type Client struct {
 	// Buckets has the indexes in [Run.Buckets] of the buckets in which the search has requested a permit.
 	Buckets []int `json:"buckets,omitempty"`
 
-	place     int    // in [Run.Clients], from 1
+	place     int    // the client's position in [Run.Clients], from 1
 	name      string // "" for a request that is no search
 	nested    bool
 	parent    *Client // the search that has started this nested or remote search
@@ -46,11 +46,11 @@ type Client struct {
 	// bucketMate is a different user or role that has used the search's bucket before, or nil. Only a known bug
 	// makes them share a bucket.
 	bucketMate *principalName
-	rejection  int // the index of the event in which it was over its limit
+	rejection  int // the index of the event in which the search was over its limit
 
-	owner     string   // the other node to which it has sent a request for a shared permit
-	toldNodes []string // the nodes to which its shard requests have carried its user or role name
-	activity  activity // its state after the last event that has been put into a row
+	owner     string   // the other node to which the search has sent a request for a shared permit
+	toldNodes []string // the nodes to which the search's shard requests have carried its user or role name
+	activity  activity // the client's state after the last event that has been put into a row
 }
 
 // nestedSuffix follows the name of a nested search in a row.

@@ -42,7 +42,7 @@ type applierLog struct {
 	// started is when the node last started. No message is drawn for a state that was committed before that, since
 	// the node may have got it from a later leader, or from its disk.
 	started time.Duration
-	newest  uint64 // the newest version that it has received, even before a restart
+	newest  uint64 // the newest version that the applier has received, even before a restart
 	// backlog is the event in which the applier last finished a state that took it a millisecond or more, or nil.
 	// A state that the applier receives right after that event may have had to wait.
 	backlog *history.Event
@@ -123,7 +123,7 @@ func (cs *commits) describeDelay(published *history.Event) string {
 	return fmt.Sprintf(", which %s committed", who)
 }
 
-// shortTime rounds a duration to three digits, as the scripts do.
+// shortTime rounds a duration to three significant digits, as the page's JavaScript does.
 func shortTime(d time.Duration) string {
 	value, unit := d.Seconds(), " s"
 	if d < 999500*time.Microsecond {

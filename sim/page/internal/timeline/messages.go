@@ -19,7 +19,7 @@ type Message struct {
 	From    string        `json:"from"`
 	To      string        `json:"to"`
 	Sent    time.Duration `json:"sent"`
-	At      time.Duration `json:"at"`                // when it arrived, unless Fate is set
+	At      time.Duration `json:"at"`                // when the message arrived, unless Fate is set
 	Version uint64        `json:"version,omitempty"` // of a cluster state
 	Fate    fate          `json:"fate,omitempty"`
 	Note    string        `json:"note,omitempty"` // shown instead of the time that the message took
@@ -83,7 +83,7 @@ type messageMatcher struct {
 
 // searchMessages is what a matcher knows of one search so far.
 type searchMessages struct {
-	permitBy  string         // what its shared limit applies to, once it has requested a shared permit
+	permitBy  string         // what the search's shared limit applies to, once the search has requested a shared permit
 	answered  *history.Event // the event that ended the request for a shared permit
 	fannedOut *history.Event
 	abandoned []*Message

@@ -37,9 +37,9 @@ type RunRow struct {
 	// down.
 	Kills []int `json:"kills,omitempty"`
 
-	first, last  int // the indexes of its first and last event
+	first, last  int // the indexes of the row's first and last event
 	clauses      []string
-	onlySearches bool     // Its only clause says that a search was sent.
+	onlySearches bool     // The row's only clause says that a search was sent.
 	node         string   // the node that the row's panel describes
 	groups       []string // the groups that the panel shows for that node
 }
@@ -204,7 +204,7 @@ func (b *runBuilder) newRow(i int, by actor) *RunRow {
 	return row
 }
 
-// add extends a row by an event, which may have no words.
+// add extends a row by event i. said describes the event, and its words are "" if the event adds no text to the row.
 func (b *runBuilder) add(row *RunRow, i int, said clause) {
 	e := &b.events[i]
 	row.last = i
