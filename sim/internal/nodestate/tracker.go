@@ -61,7 +61,8 @@ type Effect struct {
 	Buckets []BucketID
 }
 
-// New returns a tracker that has seen no event. If recorded is nil, a limit is known only once a search has read it.
+// New returns a tracker that has seen no event. If recorded is nil, a group's limit is known only once a search
+// has read it, or if the group cannot have one; see [Tracker.Limit].
 func New(recorded RecordedLimits) *Tracker {
 	return &Tracker{
 		processes: map[processID]*Process{},

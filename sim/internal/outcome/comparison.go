@@ -28,7 +28,7 @@ type Row struct {
 	Of func(runs ...result.Searches) string
 }
 
-// Compared returns the rows of every comparison, in order: all counts, causes and latencies.
+// Compared returns the rows of a comparison of runs, in order: all counts, causes and latencies.
 func Compared(formatTime func(ms float64) string) (rows []Row) {
 	count := func(prefix string, m Metric) {
 		rows = append(rows, Row{m.Name, prefix + m.Label, func(runs ...result.Searches) string {

@@ -45,7 +45,10 @@ func (l *lags) begin(e *history.Event, now moment, steps int) {
 	l.open[e.Node] = &lag{node: e.Node, version: e.Version, from: now, stepsBefore: steps, count: 1}
 }
 
-// countersChanged records that a node has created or deleted a group's counters.
+// countersChanged is called when a node has created or deleted a group's counters. If the node is in a lag in which
+// it has handled a search, countersChanged stores the time in [lag.created], so that the lag's row can say until
+// when a new group had no counters. It need not tell a deletion from a creation, because the time is read only for
+// the groups in [lag.newGroups], which had no counters to delete.
 func (l *lags) countersChanged(e *history.Event, at time.Duration) {
 	if current := l.open[e.Node]; current != nil && current.searched {
 		current.created[e.Group] = at

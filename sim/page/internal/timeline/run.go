@@ -183,7 +183,9 @@ func (b *runBuilder) beginsRow(i int, before *RunRow) bool {
 	case e.Node == "" || isFault(e) || isFault(first):
 		return true // Their words are whole sentences, and cannot be joined with other clauses.
 	case kind == probe.MapWriteBegin:
-		return true // This event has words only if the change of the counters takes time.
+		// The node begins to create or delete a group's counters. If that takes a millisecond or more, it gets its
+		// own row. A faster change adds no row, because [runBuilder.clause] gives the event no words.
+		return true
 	case kind == probe.ApplierPublished:
 		// A publication joins a row only if that row has nothing but publications. A row describes only its newest
 		// publication, so it would otherwise hide the one that has caused a change of counters.
