@@ -55,7 +55,7 @@ func Invariants() []Meaning {
 			"a throttled search is counted against the wrong group"},
 		{RejectionKept, "a search that found its bucket full is throttled",
 			"a search runs that should have been throttled"},
-		{PrincipalStays, "no user name leaves its node",
+		{PrincipalStays, "no search sends its user's or role's name to another node",
 			"a user name leaves its node"},
 		{BucketsDistinct, "two principals never share a bucket, and one principal never has two",
 			"two users share a limit, or one has two"},
