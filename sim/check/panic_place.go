@@ -25,8 +25,8 @@ func panickedIn(stack string) string {
 	}
 	place := slices.IndexFunc(frames, func(f runtime.Frame) bool { return stackframe.OriginOf(f) == stackframe.User })
 	if place < 0 {
-		// Fall back to the innermost line in a library that the user has chosen. The user's own plugin counts as a
-		// library if it is in a versioned or replaced module.
+		// Fall back to the innermost line in a library that the user has chosen. The user's own plugin can count as
+		// a library too; see [stackframe.Library].
 		place = slices.IndexFunc(frames, func(f runtime.Frame) bool { return stackframe.OriginOf(f).IsUsers() })
 	}
 	if place > 0 {

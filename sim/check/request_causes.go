@@ -14,9 +14,9 @@ type failedRequest struct {
 	sentAt, failedAt time.Duration
 }
 
-// requestCauses tells whether a failed request has a cause that affects its sender, its receiver or the link
-// between them. The other excuses hold for the whole cluster. Without this type, a slow disk on an unused
-// coordinator would therefore excuse the failures of a broken owner.
+// requestCauses tells whether a failed request has a cause that affects its sender, its receiver or the link between
+// them. The excuses with which the checks combine it hold for the whole cluster. Without this type, a slow disk on
+// an unused coordinator would therefore excuse the failures of a broken owner.
 //
 // A check must use requestCauses only as an extra condition for an excuse that has its own beginning and end. On
 // its own it would excuse too much, because it never forgets an absence, and because it believes the failure

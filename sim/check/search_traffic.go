@@ -119,8 +119,8 @@ func (t *searchTraffic) scan(s *modelSearch, to, where string, v reflect.Value) 
 	}
 }
 
-// appendTexts appends every string and byte slice that can be reached from v, except the keys of
-// maps. It uses reflection, so that fields which are added to a message later are covered too.
+// appendTexts appends every string and byte slice that can be reached from v, except the keys of maps and the
+// elements of arrays. It uses reflection, so that fields which are added to a message later are covered too.
 func appendTexts(texts []string, v reflect.Value) []string {
 	switch v.Kind() {
 	case reflect.String:
