@@ -45,10 +45,11 @@ type loopStep struct {
 // collapseLoops replaces the middle iterations of long loops with "…" rows, and then calls [markEssential] on the
 // remaining rows. steps has all steps of the schedule, including those that rows leaves out.
 //
-// A stretch is a series of rows in which nothing new happens: no row is pinned, and each shows an action that
-// its goroutine has taken before. Of an action that repeats loopThreshold times within one stretch, only the
-// last row remains. A goroutine that polls thus keeps its first iteration, and its last one before each event.
-// A goroutine that serves ten requests from one select keeps all its iterations, because each request is new.
+// A stretch is a series of rows in which nothing new happens: no row is pinned, and each shows an action that its
+// goroutine has taken before. Of an action that repeats loopThreshold times within one stretch, only the last row
+// remains. A goroutine that polls thus keeps its first iteration, and its last one before each event. A goroutine
+// that serves requests from one select keeps all its iterations if something new happens between them, such as the
+// first send of another goroutine.
 func collapseLoops(rows []row, steps []step) []row {
 	spawned := spawnedByLoops(steps)
 	keep := make([]bool, len(rows))

@@ -78,10 +78,11 @@ func (x *execution) tickingStateOf(t *thread, wakes []*site) waitState {
 // schedule. A goroutine is endless if it runs in the second half and has not ended. It also counts as endless if
 // goroutines keep starting at the same site in that half.
 //
-// Three kinds of steps are not ticks, and so stay in the report. The first are the polls of a goroutine that
-// finally gets its permit and ends, even if another goroutine still polls at the same line. The second are the
-// actions that an endless goroutine takes only once. The third are the steps outside the default order, because a
-// loop that resumes after a preemption can overwrite what another goroutine has just stored.
+// In particular, three kinds of steps are not ticks, and so stay in the report. The first are the polls of a
+// goroutine that finally gets its permit and ends, even if another goroutine still polls at the same line. The
+// second are the steps of an endless goroutine whose action is rare in the second half; see [minRecurrences]. The
+// third are the steps outside the default order, because a loop that resumes after a preemption can overwrite what
+// another goroutine has just stored.
 func (x *execution) ticks() []bool {
 	occurrences := map[action]int{}
 	for _, s := range x.steps[x.halfway:] {

@@ -112,7 +112,7 @@ func (w *watchdog) watch(t testing.TB, explore func() result) result {
 	}
 
 	// Lock the mutex, and deliberately never unlock it. If the hung goroutine recovers, the abandoned exploration
-	// then blocks at its next progress report, instead of running on after the test has ended.
+	// then blocks at its next call of [watchdog.note], instead of running on after the test has ended.
 	w.mu.Lock()
 	if w.result != nil {
 		return *w.result

@@ -27,8 +27,9 @@ func (c *Controller) snapshot() snapshot {
 }
 
 // effectsSince describes what a command has changed. It must run in the same job as the command (see
-// [Controller.inTurn]), so that no other change comes in between. d is the time after which the command ends by
-// itself, or 0.
+// [Controller.inTurn]), so that no other command comes in between. The result still includes timed restarts and ends
+// of faults that came due while the command waited in [Controller.leave]. d is the time after which the command ends
+// by itself, or 0.
 func (c *Controller) effectsSince(before snapshot, d scenario.Duration, target Target) []string {
 	now := c.snapshot()
 	effects := c.effectsOnNodes(before, now, d, target)

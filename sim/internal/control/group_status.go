@@ -47,7 +47,8 @@ func (g GroupStatus) String() string {
 	return strings.Join(clauses, "; ")
 }
 
-// groupView is what one node has in force for a group. Nodes with equal views treat its searches alike.
+// groupView is what one node has in force for a group. Nodes with equal views have the same concurrency limit for
+// the group.
 type groupView struct {
 	setting     string
 	notEnforced string

@@ -17,7 +17,8 @@ type ModeChange struct {
 	Mode    string `json:"mode"`
 }
 
-// maxModeChanges keeps a report small. It is far more than clients can make between two polls.
+// maxModeChanges keeps a report small. If clients make more mode changes than this between two polls, the log misses
+// the oldest ones.
 const maxModeChanges = 64
 
 // ModeChanges keeps the latest mode changes that a node has committed. Without this list, the controller could only

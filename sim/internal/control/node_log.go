@@ -53,8 +53,8 @@ func Narrate(ctx context.Context, n *node.Node, join []string, log func(string))
 		}
 		leader = now
 
-		// Log the members only while this node sees the leader alive. A partitioned node considers all others dead,
-		// although the cluster has not removed them.
+		// Log the members only while this node sees the leader alive. A node that is partitioned from the leader
+		// considers the leader's whole side dead, although the cluster has not removed those nodes.
 		if membership := membershipOf(n); membership[leader] {
 			// The first time, list all members, because some may have joined before the first poll.
 			if last == nil {

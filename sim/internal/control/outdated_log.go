@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// outdatedAfter is how long a node must have been outdated before that is logged. Every update leaves some
+// outdatedAfter is how long a node must have been outdated before that is logged. Even a normal update can leave a
 // node outdated for a moment.
 const outdatedAfter = 2 * time.Second
 
@@ -26,8 +26,8 @@ type outdatedLines struct{ during, after string }
 
 // update returns the log lines that are due. outdated has an entry for each group or injected failure on which some
 // nodes are outdated now. The entry's line "during" is due once that has lasted for outdatedAfter, and again
-// whenever the entry's text changes. Its line "after" is due when the nodes have caught up, but only if "during"
-// was logged.
+// whenever the entry's text changes. Its line "after" is due when the entry is gone, because the nodes have caught
+// up or are down, but only if "during" was logged.
 func (l outdatedLog) update(outdated map[string]outdatedLines, now time.Time) (due []string) {
 	for key := range outdated {
 		if l[key] == nil {

@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// checkPausedLeader moves the name of a paused leader from s.Leader to s.PausedLeader if no running node follows it
-// any more, or if there is no quorum without it. This correction is needed because the leader's own report is from
-// before the pause, and so claims the lead for as long as the pause lasts.
+// checkPausedLeader moves the name of a paused leader from s.Leader to s.PausedLeader if there are running nodes and
+// none follows it any more, or if there is no quorum without it. This correction is needed because the leader's own
+// report is from before the pause, and so claims the lead for as long as the pause lasts.
 //
 // Followers can take half a minute to notice that the leader is gone, so a missing quorum is enough, even if they
 // still follow it. That rule does not apply to a cluster with a single voter, which is a quorum by itself.

@@ -79,7 +79,8 @@ func (p *Pipe) slot(leave bool) chan chan reply {
 	return p.pending
 }
 
-// ReadLine takes a line of the process's output. It reports whether the line is a reply.
+// ReadLine takes a line of the process's output. If the line is the reply to a call in progress, ReadLine passes the
+// reply to that call and reports true.
 func (p *Pipe) ReadLine(line []byte) bool {
 	text, isReply := bytes.CutPrefix(line, []byte(linePrefix))
 	if !isReply {

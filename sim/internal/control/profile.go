@@ -18,9 +18,9 @@ func (c *Controller) ShowProfile(switches wlm.Switches) {
 	c.profile, c.switches = nearestProfile(switches)
 }
 
-// ProfileName returns the name of the profile that has exactly these switches. If there is none, it returns the
-// name of the nearest profile, followed by a checksum of the differences. A list of the differences would not fit
-// into gossip's metadata.
+// ProfileName returns the name of the profile that has exactly these switches. If there is none, it returns the name
+// of the nearest profile, followed by a checksum of the differences. A list of the differences might not fit into
+// gossip's metadata.
 func ProfileName(switches wlm.Switches) string {
 	profile, changed := nearestProfile(switches)
 	if len(changed) == 0 {

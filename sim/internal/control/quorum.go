@@ -61,7 +61,7 @@ func (s *Status) tooManyVotersDown() bool {
 	return len(down) > 0 && len(s.Voters)-len(down) < s.majority()
 }
 
-// inMinority reports whether partitions separate a node from a majority of the voters.
+// inMinority reports whether partitions keep a node from reaching a majority of the voters.
 func (s *Status) inMinority(n *NodeStatus) bool {
 	partitioned := func(v string) bool { return slices.Contains(n.PartitionedFrom, v) }
 	reachable := slices.DeleteFunc(slices.Clone(s.Voters), partitioned)
@@ -135,7 +135,8 @@ func (s *Status) activeVoters() []string {
 	})
 }
 
-// canElect reports whether some active voter reaches a majority of the voters, itself included.
+// canElect reports whether some active voter (see [Status.activeVoters]) reaches enough active voters, itself
+// included, to form a majority of all voters.
 func (s *Status) canElect() bool {
 	active := s.activeVoters()
 	return slices.ContainsFunc(active, func(candidate string) bool {
