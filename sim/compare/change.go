@@ -44,8 +44,8 @@ func (c change) words(n int) string {
 	return forms.plural
 }
 
-// change classifies how the second result of a pair differs from the first. If both have the same verdict but a
-// single check has become worse, worseCheck is the label of that check.
+// change classifies how the second result of a pair differs from the first. If the change is failsAnotherCheck or
+// hasNewExpectedFailure, worseCheck is the label of a check that has become worse. Otherwise it is empty.
 func (p *pair) change() (c change, worseCheck string) {
 	before, now := p.a.Verdict, p.b.Verdict
 	switch {

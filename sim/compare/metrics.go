@@ -49,7 +49,7 @@ func (p *pair) metricsOf(prefix string, of func(*result.Result) result.Searches)
 // differ.
 func isKnown(row []string) bool { return !slices.Contains(row[1:], outcome.Unknown) }
 
-// milliseconds formats a time to four significant digits, or in whole milliseconds.
+// milliseconds formats a time to four significant digits. From one second on, it uses whole milliseconds instead.
 func milliseconds(ms float64) string {
 	if ms >= 1000 {
 		return strconv.FormatFloat(ms, 'f', 0, 64) + " ms"

@@ -46,7 +46,7 @@ type executionResult struct {
 	hadTimeouts bool
 	// simulated is the virtual time that passed from the setup actions to the last response.
 	simulated time.Duration
-	// ruleRefresh is the interval at which the nodes load their rules, as it was at the start.
+	// ruleRefresh is the interval at which the nodes load their rules, as it was after the setup actions.
 	ruleRefresh time.Duration
 	// groupNames maps the generated ID of each workload group to its name.
 	groupNames map[string]string

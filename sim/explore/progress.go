@@ -58,7 +58,8 @@ func (ex *explorer) finishBatch(rest []chooser) {
 
 // executeSome executes the first few schedules of choosers, and returns their results. For a single node, it
 // executes the first schedule and all others that can start within mergeEvery. For a whole cluster, it executes
-// only the first. If the context has ended, it skips even that one, unless the exploration has no result yet.
+// only the first. If the context has ended, it skips even that schedule of a whole cluster, unless the exploration
+// has no result yet.
 func (ex *explorer) executeSome(choosers []chooser, traced bool) []executionResult {
 	switch {
 	case !ex.singleNode && ex.schedules == 0:

@@ -56,7 +56,8 @@ func (s *Snapshot) Text() []byte {
 	return s.contents.Text
 }
 
-// Digest identifies the contents of the scenario and its traces, whatever their paths are.
+// Digest identifies the text of the scenario file, and the contents of the traces that have been read to their
+// ends. Files with the same contents in another directory have the same digest.
 func (s *Snapshot) Digest() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
