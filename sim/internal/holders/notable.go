@@ -8,9 +8,10 @@ import (
 )
 
 const (
-	// notable is the smallest fraction that a description mentions. For example, if a load holds 20 permits, its
-	// retries are mentioned only if they hold at least 3 of them. The same goes for its second most common wait,
-	// and for its clients that gave up. Likewise, a fault must explain 300 ms of a permit that was held for 2 s.
+	// notable is the fraction below which a description leaves out most details. For example, if a load holds 20
+	// permits, its retries are mentioned only if they hold at least 3 of them. The same goes for its clients that
+	// gave up, and for its second most common wait, unless [findStuck] selects that wait. Likewise, a fault must
+	// explain 300 ms of a permit that was held for 2 s.
 	notable = 0.15
 	// minStuckPermits and minStuckShare decide whether a description mentions stuck permits (see [findStuck]) in
 	// addition to the largest holder's waits. The mean number of stuck permits per 429 must exceed both

@@ -10,8 +10,9 @@ import (
 
 const (
 	// These constants decide whether a cause of 429s is reported as intermittent. A break is a gap of at least
-	// minBreak without such 429s. Shorter gaps do not count, because even a steady overload has them. A cause is
-	// intermittent if its breaks add up to more than minBreakShare of the time from its first to its last 429.
+	// minBreak between two of the cause's [spans]. Shorter gaps do not count, because even a steady overload has
+	// them. Nor does a gap within one span, however long it is. A cause is intermittent if its breaks add up to
+	// more than minBreakShare of the time from its first to its last 429.
 	minBreakShare = 0.25
 	minBreak      = time.Second
 )

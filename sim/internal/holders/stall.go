@@ -64,8 +64,8 @@ func (s stall) followedBy(next stall) stall {
 // That is normally found itself. But just after a fault, the searches that it delayed still hold their permits. A
 // search that waited 25 s for a paused node is then doing its last few milliseconds of ordinary work, or queues
 // behind the other delayed searches, or waits for a retransmission over a link that has healed. Its permit stays
-// attributed to the earlier wait, as long as that wait accounts for most of the permit's age. A new fault replaces
-// the earlier wait only if the new fault can account for more than a small part of that age.
+// attributed to the earlier wait, as long as that wait accounts for most of the permit's age. During that time, a
+// new fault replaces the earlier wait only if the new fault can account for more than a small part of that age.
 func (p *permit) explain(found finding, now time.Time) finding {
 	previous := &p.stall
 	ordinary := found.kind == result.WaitWork || found.kind == result.WaitRemote

@@ -55,8 +55,9 @@ func (h *Host) Close() {
 	}
 }
 
-// Pause makes every use of the host's sockets wait until resume is called, as in a stopped process.
-// The connections stay open, and the system buffers what arrives. Pauses can overlap.
+// Pause keeps the host from sending and receiving until resume is called, as in a stopped process. Bytes that it
+// has already sent still reach their peers. The connections stay open, and the system buffers what arrives. Pauses
+// can overlap.
 func (h *Host) Pause() (resume func()) {
 	h.paused.Close()
 	return sync.OnceFunc(func() { h.paused.Reopen() })

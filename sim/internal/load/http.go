@@ -52,7 +52,7 @@ type Reply struct {
 	Status      int
 	Header      http.Header
 	Body        []byte
-	Unreachable bool  // the connection was refused
+	Unreachable bool  // no connection could be opened, as when it was refused
 	Err         error // why a [Client] got no response
 }
 

@@ -19,8 +19,9 @@ type Log struct {
 	// frozenAt is the time of [Log.Freeze]. A simulation logs a search before it is sent, so the log can have
 	// searches that were due after that time.
 	frozenAt time.Duration
-	// took and tookAll are buffers that [Log.Metrics] reuses. A simulation collects no garbage while its clock
-	// stands still, as it does during the final expectations, so new buffers for each call would pile up.
+	// took and tookAll are buffers that [Log.Metrics] reuses. The deterministic build collects no garbage while the
+	// simulated clock stands still, as it does during the final expectations, so new buffers for each call would
+	// pile up.
 	took, tookAll []time.Duration
 }
 

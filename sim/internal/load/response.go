@@ -19,7 +19,7 @@ type Response struct {
 	Contended bool // rejected by the coordinator for a resource limit
 	// Cause is the exact cause of a 429, if the error states it, and otherwise 0.
 	Cause        outcome.Outcome
-	Partial      bool // some shards failed
+	Partial      bool // some shards failed, or a remote cluster was skipped
 	TimedOut     bool // the search's timeout cut the work on some shard short
 	Disconnected bool // the client had stopped waiting
 

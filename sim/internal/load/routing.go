@@ -24,9 +24,10 @@ func (r *Request) route() string {
 	return p.standIn(p.via.nodes[drawn])
 }
 
-// usable returns the nodes that the next attempt may go to. The set is never empty. A request tries every
-// available node before it tries any node again. It tries the same node twice in a row only if no other node is
-// available. If all nodes are avoided, they all count as available.
+// usable returns the nodes that the next attempt may go to. The set is never empty. A request tries every available
+// node before it tries any node again. It tries the same node twice in a row only if no other node is available. If
+// all nodes are avoided, they all count as available. A retry that a proxy takes for a new request starts afresh,
+// and so can go to any available node; see [Request.updateTried].
 func (r *Request) usable(available nodeSet) nodeSet {
 	nodes := r.plan.via.nodes
 	if !available.hasAny(nodes) {
