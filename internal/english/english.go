@@ -42,7 +42,8 @@ func CountWithArticle(n int, noun string) string {
 	return Count(n, noun)
 }
 
-// inflect returns the plural of a regular noun, or the noun itself if n is 1.
+// inflect returns the noun itself if n is 1, and otherwise its plural. It adds "es" after "ch" and "s" after
+// anything else, so it is wrong for nouns such as "process" and "retry".
 func inflect(n int, noun string) string {
 	switch {
 	case n == 1:

@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// maxRedirects is net/http's limit, which applies only to clients without a policy of their own.
+// maxRedirects is the limit of net/http's default policy. This package replaces that policy, so it must enforce the
+// limit itself.
 const maxRedirects = 10
 
 // Error reports a redirect that was not followed.
@@ -23,8 +24,8 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("%.200s redirects to %.200s: %s", e.From, e.To, e.reason)
 }
 
-// Do is like client.Do, but returns an [*Error] for a redirect that would expose credentials. If the
-// client has a policy of its own, that decides about the other redirects.
+// Do is like client.Do, but returns an [*Error] for a redirect that would expose credentials, and for the tenth
+// redirect. If the client has a policy of its own, that policy decides about the other redirects.
 func Do(client *http.Client, request *http.Request) (*http.Response, error) {
 	guarded := *client
 	guarded.CheckRedirect = func(next *http.Request, via []*http.Request) error {

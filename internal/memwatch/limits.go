@@ -22,7 +22,7 @@ type limit struct {
 
 func (l limit) room() int64 { return l.bytes - l.atStart }
 
-// readLimits returns the limits that are set, and none without /proc.
+// readLimits returns the limits that are set and that the process has not reached yet. It returns none without /proc.
 func readLimits(root fs.FS) (limits []limit) {
 	status, ulimits := readText(root, statusFile), readText(root, "proc/self/limits")
 	add := func(name, measure string, bytes int64) {

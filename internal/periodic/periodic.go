@@ -3,7 +3,7 @@ package periodic
 import "time"
 
 // Every calls f on another goroutine after each interval. stop must be called once, and not by f.
-// It waits for a call that is in progress, and no further one follows.
+// stop waits for a call of f that is in progress. After stop has returned, f is not called again.
 func Every(interval time.Duration, f func()) (stop func()) {
 	stopped := make(chan struct{})
 	go func() {

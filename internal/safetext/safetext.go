@@ -26,7 +26,7 @@ func Line(text string) string {
 }
 
 // Name returns a name as it is, or in quotes if it could otherwise be misread. That is the case if it is empty,
-// begins or ends with white space, or contains a quote or an invisible character.
+// begins or ends with white space, or contains a double quote or an invisible character.
 func Name(name string) string {
 	unclear := func(r rune) bool { return r == '"' || !unicode.IsPrint(r) }
 	if name == "" || name != strings.TrimSpace(name) || strings.ContainsFunc(name, unclear) {

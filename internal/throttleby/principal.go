@@ -25,7 +25,8 @@ func (p Principal) Equal(other Principal) bool {
 // IsZero reports whether p has no names, like the principal of an anonymous search.
 func (p Principal) IsZero() bool { return p.Equal(Principal{}) }
 
-// CacheKey returns a text that is the same for equal principals, and differs for others.
+// CacheKey returns a text that is the same for equal principals. It differs for other principals, unless a name
+// contains a NUL byte.
 func (p Principal) CacheKey() string {
 	if len(p.Roles) == 0 {
 		return p.User

@@ -42,7 +42,7 @@ type Error struct {
 	Value any
 	// Stack is the stack of the panic if Kind is Panicked.
 	Stack string
-	// Goroutines are the blocked goroutines in the order of their start.
+	// Goroutines are the blocked goroutines, sorted by ID.
 	Goroutines []Goroutine
 }
 

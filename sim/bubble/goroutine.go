@@ -24,7 +24,7 @@ func (g Goroutine) String() string {
 	return fmt.Sprintf("goroutine %d: %s, blocked in %s (%s): %s", g.ID, g.Entry, g.At, g.Line, g.State)
 }
 
-// Goroutines returns the goroutines of the bubble with the given [ID], in the order of their start. If id is 0, it
+// Goroutines returns the goroutines of the bubble with the given [ID], sorted by goroutine ID. If id is 0, it
 // returns those of all bubbles. It leaves out the goroutines that this package and package testing use to run a
 // bubble. It stops the whole process while it dumps all stacks.
 func Goroutines(id uint64) []Goroutine {

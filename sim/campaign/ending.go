@@ -32,8 +32,9 @@ func (e *ending) tooSlow() bool {
 	return e.timeout != nil && (e.timeout.advancing || busy.Match(e.noise.Bytes()))
 }
 
-// check returns the check that reports a process that ended without a result. A panic in a node is a failure. Any
-// other cause, such as a timeout or a lack of memory, is inconclusive.
+// check returns the check that reports a process that ended without a result. A timeout or a lack of memory is
+// inconclusive. Otherwise, a panic or a fatal error of the Go runtime is a failure, which is attributed to a node.
+// Any other cause is inconclusive.
 func (e *ending) check() check.Result {
 	c := check.Result{Name: ProcessCheck, Verdict: check.Inconclusive}
 	text := e.noise.String()

@@ -32,7 +32,7 @@ func (c *Config) timeoutOf(tracker *progresstext.Tracker, now time.Time) *timeou
 }
 
 // catchUp updates t.reached.At to the simulated time at which the run has stopped, which can be later than its last
-// progress report. It does nothing if t is nil.
+// progress report. It does nothing if t is nil, or if that time is at or past the planned end in that report.
 func (t *timeout) catchUp(simulatedSeconds float64) {
 	at := time.Duration(simulatedSeconds * float64(time.Second)).Round(time.Millisecond)
 	if t != nil && at > t.reached.At && (t.reached.PlannedEnd == 0 || at < t.reached.PlannedEnd) {

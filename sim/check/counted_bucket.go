@@ -28,7 +28,8 @@ func (b countedBucket) add(p *countedPermit) {
 	b.reindex(p)
 }
 
-// reindex moves a permit from inUse to unused. It must be called after the permit was marked as ended or orphaned.
+// reindex moves a permit from inUse to unused if its search has ended or its coordinator has died. It must be called
+// whenever the permit's field ended or orphaned has been set.
 func (b countedBucket) reindex(p *countedPermit) {
 	if p.ended || p.orphaned {
 		delete(b.inUse, p.number)
