@@ -13,8 +13,8 @@ const (
 	// exitPassed means that the command succeeded, and no check failed or was inconclusive. There may be expected
 	// failures, and checks with the verdict "not checked".
 	exitPassed = 0
-	// exitFailed means that an invariant or expectation failed, or that `explore` found an outcome
-	// that the scenario forbids. For `diff`, it means that the results differ.
+	// exitFailed means that a check failed, such as an invariant, an expectation or a goal of `size`. It is also the
+	// code if `explore` found an outcome that the scenario forbids. For `diff`, it means that the results differ.
 	exitFailed = 1
 	// exitUsage means that the command line or an input file is invalid.
 	exitUsage = 2

@@ -14,8 +14,8 @@ import (
 // exitBeforeOutOfMemory watches memory use until stop is called. If memory is about to run out, it
 // prints an explanation and exits with code 3 (inconclusive), which is clearer than a crash.
 //
-// Live nodes are not watched, because their circuit breaker rejects requests instead. Nor are worker
-// processes, whose crashes the parent process reports.
+// The commands `up` and `node` are not watched, because their nodes' circuit breaker rejects requests instead. Nor
+// are worker processes, whose crashes the parent process reports.
 func exitBeforeOutOfMemory(c *cobra.Command) (stop func()) {
 	if slices.Contains([]string{"up", "node"}, c.Name()) || c.Flags().Changed("exit-with-parent") {
 		return func() {}

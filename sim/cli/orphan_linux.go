@@ -2,7 +2,7 @@ package cli
 
 import "syscall"
 
-// killWithParent makes the kernel kill a child process when this process exits. The child also watches
+// killWithParent makes the kernel kill a child process when this process exits. A worker also watches
 // its parent (see [withParent]), but cannot do so while it is starting up or hung.
 func killWithParent(child *syscall.SysProcAttr) { child.Pdeathsig = syscall.SIGKILL }
 

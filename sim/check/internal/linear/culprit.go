@@ -34,7 +34,7 @@ func (h History) Culprit(b *Budget) *GroupOperation {
 // Those that were still in progress are treated as follows:
 //
 //   - A read is left out.
-//   - A write that later failed is left out.
+//   - A write that later failed with a [nameConflict] is left out.
 //   - Any other write gets an unknown outcome.
 func (h History) until(at time.Duration) History {
 	var early []GroupOperation

@@ -18,8 +18,8 @@ type Budget struct {
 	ListedOrderSteps int
 }
 
-// Linearizable reports whether some sequential order of the operations explains all their responses. If
-// b.Steps reaches 0 before an order is found, decided is false.
+// Linearizable reports whether some sequential order of the operations explains all their responses. If the
+// backtracking search is needed, and b.Steps reaches 0 before it finds an order, decided is false.
 func (h History) Linearizable(b *Budget) (ok, decided bool) {
 	if h.explainedByCallOrder() {
 		return true, true

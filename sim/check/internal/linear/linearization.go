@@ -54,7 +54,7 @@ type readResult struct {
 }
 
 // revision is the part of a group's state that depends only on the last write: whether the group exists, and its
-// time of update. It links a read to the writes that can have produced its result. Two writes in the same
+// time of update. It links a read to the writes that can have produced its result. Two updates in the same
 // millisecond have the same revision, even if they produce different states.
 type revision struct {
 	exists    bool
@@ -223,9 +223,9 @@ func (l *linearization) nextWrites() (writes []int) {
 	return writes
 }
 
-// candidates iterates over the unplaced operations that may come next. An operation may come next if no other
-// unplaced operation returned before its request. If the caller places an operation during the iteration, the
-// iteration goes on to those that had to wait only for that operation.
+// candidates iterates over the unplaced operations that may come next. An operation may come next unless another
+// unplaced operation with a known outcome returned before its request. If the caller places an operation during the
+// iteration, the iteration goes on to those that had to wait only for that operation.
 func (l *linearization) candidates() iter.Seq2[int, *GroupOperation] {
 	return func(yield func(int, *GroupOperation) bool) {
 		firstReturn := forever

@@ -71,8 +71,8 @@ func lastProduced(writes []*GroupOperation, read *GroupOperation) (at time.Durat
 }
 
 // replacedBy returns a time by which the revision old had certainly been replaced. That is the earliest response
-// of a successful operation that began later than after, and that saw or produced another revision. The result is
-// [forever] if there is no such operation.
+// of a successful operation that saw or produced another revision. The parameter after is a time by which old had
+// been produced, so only the operations that began later count. The result is [forever] if there is no such operation.
 func replacedBy(history []GroupOperation, old revision, after time.Duration) time.Duration {
 	earliest := forever
 	for i := 0; i < len(history) && history[i].Call < earliest; i++ {

@@ -14,8 +14,8 @@ import (
 )
 
 // runningNode returns the status of the named node, and fails if that node has no report, as when it is down. A
-// paused or starting node counts as running. The name may be "leader". If it is "", the result is the leader or, if
-// there is none, the first running node.
+// paused or starting node is accepted. The name may be "leader". If it is "", the result is the leader or, if there
+// is none, the first node in the state [control.Running].
 func runningNode(status *control.Status, name string) (*control.NodeStatus, error) {
 	if name == scenario.Leader {
 		if name = control.ResolveLeader(status); name == "" {

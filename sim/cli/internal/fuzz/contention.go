@@ -36,9 +36,9 @@ const (
 	fails    = ", index: gone"
 )
 
-// contentions lists the races of this kind. Together they cover the creation of a bucket, its last free permit, its
-// removal, and each way in which a search can end. Where a client sends a second search, that search shows whether
-// the first searches have left the bucket's count wrong.
+// contentions lists the races in which two clients compete for one bucket. Together they cover the creation of a
+// bucket, its last free permit, its removal, and searches that finish, hold their permit or fail. Where a client
+// sends a second search, that search shows whether the first searches have left the bucket's count wrong.
 var contentions = [...]contention{
 	{limit: 1, free: 1, searches: []string{finishes, holds}},
 	{limit: 1, free: 0, searches: []string{finishes}, mode: "monitor"},
