@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// ruleDelay is how long to wait after the response to a change of a rule, until every node must have loaded the
-// change. It is a little above the tests' wlm.rule.sync_refresh_interval_ms of 1000, the least that this setting
-// allows.
+// ruleDelay is how long to wait after the response to a change of a rule, so that the nodes can load the change. It is
+// a little above a wlm.rule.sync_refresh_interval_ms of 1000, which ordinary clusters and tours set, and which is the
+// least that this setting allows.
 const ruleDelay = 1100 * ms
 
 // write sends a request that may change the cluster state, and surrounds it with searches that would show the
@@ -38,8 +38,8 @@ func (w *episodeWriter) writeStep(at time.Duration, format string, args ...any) 
 }
 
 // readsOf returns the YAML fields of several searches whose outcome the given step can change. For example, the
-// deletion of an index affects searches by its name, by an alias and by patterns. delay is how long after the step's
-// response the change must be in force.
+// deletion of an index affects searches by its name, by an alias and by patterns. delay is how long to wait after the
+// step's response for the change to take effect.
 func (w *episodeWriter) readsOf(step string) (reads []string, delay time.Duration) {
 	action, rest, _ := strings.Cut(step, ": ")
 	name, _, _ := strings.Cut(rest, ",")

@@ -9,8 +9,8 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// request returns a step that changes or reads the cluster state, and the id by which an end step can cancel it.
-// Races and clusters both use this function. Most requests change the throttle of a group.
+// request returns a step that changes or reads the cluster state, and the id by which an end step can cancel it. Races
+// and clusters both use this function. Many of the requests change the throttle of a group.
 func (g *generator) request(group string) (step, id string) {
 	id = g.newID()
 	switch {

@@ -21,8 +21,8 @@ func (s *sparse) expectCancellation() {
 		recovered+time.Second, s.maybe(50, ", scroll: 1s"))
 	f := pick(s.generator, s.faults...)
 	at := f.start + s.upTo(min(f.length, pick(s.generator, time.Second, f.length)))
-	// If the coordinator crashes, disconnect the client only afterwards, so that the crash ends the search. Tests
-	// with such a crash are rarer than tests with a disconnect.
+	// If the coordinator crashes, disconnect the client only afterwards, so that the crash ends the search. The crash
+	// gets priority because few tests have one, while the other tests already cover the disconnect.
 	if crash, found := s.firstCoordinatorCrash(); found {
 		at = max(at, crash.start+ms)
 	}

@@ -41,7 +41,7 @@ const longestFault = 80 * time.Second
 func (s *sparse) drawFaults() {
 	kinds := subset(s.generator, s.partitionNode, s.partitionNode, s.partitionNode, s.partitionPair,
 		s.slowLink, s.pause, s.crash, s.slowNode)
-	// Sometimes use only partitions that remove no node from the cluster, especially at the time scale of the
+	// Sometimes use only partitions that normally remove no node from the cluster, especially at the time scale of the
 	// permits' TTL. A removal would clean up the permits before they could reach their TTL.
 	if s.chance(10) || (s.scale > longestFault && s.chance(45)) {
 		kinds = []func(string) sparseFault{s.partitionPair}
@@ -68,8 +68,9 @@ func (s *sparse) partitionNode(node string) sparseFault {
 	return sparseFault{node: node, action: action, effect: isolates}
 }
 
-// partitionPair separates the coordinating-only node c1 from one data node. Messages are lost, but neither node is
-// removed from the cluster. A removal would clean up whatever the lost messages have left behind.
+// partitionPair separates the coordinating-only node c1 from one data node. The aim is to lose messages without the
+// removal of a node, which would clean up whatever the lost messages have left behind. If the managers are the data
+// nodes, however, the partition can separate c1 from the leader, and c1 can then be removed.
 func (s *sparse) partitionPair(string) sparseFault {
 	return sparseFault{node: "c1", action: "link: [c1, " + pick(s.generator, s.data...) + "], loss: 1", effect: separates}
 }

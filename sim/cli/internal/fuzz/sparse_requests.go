@@ -56,8 +56,8 @@ func (s *sparse) compoundSearch(f sparseFault) {
 // run waits at its end until the last keep-alive has expired.
 func (s *sparse) keepAlive() time.Duration { return min(sparseStart+s.duration(), recoveryPeriod) }
 
-// openContexts opens a scroll and two points in time before the first fault. Only the point in time "kept" is sure
-// to outlast the faults.
+// openContexts opens a scroll and two points in time before the first fault. Only the point in time "kept" has a
+// keep-alive that is sure to outlast the faults.
 func (s *sparse) openContexts() {
 	s.step(0, "search: scrolled, index: logs, scroll: %v, size: 1, takes: 1ms", s.keepAlive())
 	s.step(0, "open_pit: point, index: logs, keep_alive: %v", s.keepAlive())

@@ -13,10 +13,10 @@ import (
 // number, so that the tests of the other seeds do not depend on it.
 func isStaggered(seed uint64) bool { return seed%4000/1000 == 1 && seed%10 != 0 }
 
-// writeStaggeredCluster writes a cluster that looks for false alarms: its conditions are at the edge of what the
-// checks accept as the cause of an error. The load runs from time 0 until after the faults. The latency can be
-// nearly high enough for requests for shared permits to time out. Applying a cluster state can take longer than the
-// checks allow for a node to join. Since any request may fail, the test has no expectations.
+// writeStaggeredCluster writes a cluster that looks for false alarms: its conditions are at the edge of what the checks
+// accept as the cause of an error. The load runs from time 0, for 20 s or a minute. The latency can be nearly high
+// enough for requests for shared permits to time out. Applying a cluster state can take longer than the checks allow
+// for a node to join. Since any request may fail, the test has no expectations.
 func (g *generator) writeStaggeredCluster() {
 	g.combined = g.chance(50)
 	t := &episodeWriter{generator: g, managers: []string{"m1", "m2", "m3"}, data: []string{"d1", "d2"}}

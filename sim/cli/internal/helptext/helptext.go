@@ -42,8 +42,8 @@ func Paragraphs(text string, width int) string {
 	return strings.Join(filled, "\n")
 }
 
-// Commands breaks shell commands between their arguments, with a backslash. A comment that does not
-// fit after its command goes above it.
+// Commands breaks shell commands between their arguments, with a backslash. On an indented line, a comment that does
+// not fit after its command goes above the command.
 func Commands(text string, width int) string {
 	return fitLines(continuation.ReplaceAllString(text, " "), width, func(line string) string {
 		const backslash = ` \`

@@ -51,8 +51,8 @@ func (d *draft) addBursts(searches []search, times *overlapIndex) bool {
 	for i, b := range bursts {
 		at := max(earliest, b.at.Round(d.unit))
 		d.addBurst(b, fmt.Sprint("s", i+1), at)
-		// Leave a tenth of a unit between bursts, so that the next burst's time needs only one more decimal place,
-		// as in 11ms and 11.1ms.
+		// Round the next burst's earliest time up to a tenth of a unit, so that this time needs only one more decimal
+		// place, as in 11ms and 11.1ms.
 		gap := d.unit / 10
 		earliest = (at + time.Duration(b.size)*burstInterval + gap).Truncate(gap)
 	}

@@ -77,8 +77,8 @@ type fuzzed struct {
 }
 
 // runSeeds runs up to z.Jobs tests concurrently, and calls done with each result. It starts no more tests when the
-// seeds or the time run out, after an error, or, with StopAtFirst, once a test has not passed. Such a test is kept
-// for reporting and shrinking only if it shows a problem that no earlier test had; see [problemsOf].
+// seeds or the time run out, after an error, or, with StopAtFirst, once a test has not passed. Such a test is kept for
+// reporting and shrinking only if it shows a problem that no earlier test with the same verdict had; see [problemsOf].
 func (z *fuzzer) runSeeds(ctx context.Context, done func(*result.Result)) (finished outcome, err error) {
 	finished.generated = true
 	ticks := time.Tick(time.Second)
@@ -225,8 +225,8 @@ func (z *fuzzer) runTask(ctx context.Context, task campaign.Task, test Test) (*r
 	return results[0], nil
 }
 
-// report prints the results and a summary. The text and github formats show a test that did not pass only if it had
-// a problem that no earlier test had (see [problemsOf]). The other formats contain every result.
+// report prints the results and a summary. The text and github formats show a test that did not pass only if it had a
+// problem that no earlier test with the same verdict had (see [problemsOf]). The other formats contain every result.
 func (z *fuzzer) report(finished outcome) error {
 	if z.Format != "text" && z.Format != "github" {
 		resultsErr := z.write(finished, z.progress.total)

@@ -33,9 +33,9 @@ type Dir struct {
 	wrotePasswords bool
 }
 
-// Open creates the directory if necessary, and changes no file. It fails if the directory has files but no users
-// file, since those files are then not wlmsim's. Hidden files and those of the operating system do not count. Open
-// also fails if a generated file exists and cannot be overwritten.
+// Open creates the directory if necessary, and changes no file. It fails if the directory has files but no users file,
+// since those files are then not wlmsim's. Hidden files and those of the operating system do not count. Open also fails
+// if the users file, a certificate or the key exists, but cannot be both read and overwritten.
 func Open(path string) (*Dir, error) {
 	_, err := os.Lstat(path)
 	d := &Dir{path: path, id: rand.Text(), created: err != nil}
