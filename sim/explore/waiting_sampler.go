@@ -13,8 +13,8 @@ type waitingSampler struct {
 	// probability of one more wait while the cluster is idle. Both are chosen at random for each schedule, so that
 	// some schedules perform every action alone and others mix overlaps with gaps.
 	postponeRate, waitRate float64
-	// startOf holds the step at which an actor's next action begins at the latest, or [promptly] or
-	// [whenIdle]. An actor has no entry until it is parked before that action.
+	// startOf holds the step until which an actor's next action is postponed, or [promptly] or [whenIdle]. The
+	// action can begin earlier if the cluster is idle. An actor has no entry until it is parked before that action.
 	startOf map[int]int
 }
 
@@ -37,10 +37,10 @@ const (
 	// maxStartDelay is the most steps by which an action is delayed, unless it waits for an idle cluster. One
 	// update takes about this many steps, so a fault or a search can hit any part of an update.
 	maxStartDelay = 40
-	// stallRate is the probability of taking the stall (see [stallThreadName]) whenever the cluster is idle. Only in
-	// an idle cluster can the stall last for its full duration without making a request time out. The nodes need
-	// such a long stall to load new auto-tagging rules. A schedule can stall only once, so with a higher rate it
-	// would rarely still have its stall at the later idle moments.
+	// stallRate is the probability of taking the stall (see [stallThreadName]) whenever the cluster is idle. In an
+	// idle cluster the stall delays no request, so it can last for its full duration without causing a timeout. The
+	// nodes need such a long stall to load new auto-tagging rules. A schedule can stall only once, so with a higher
+	// rate it would rarely still have its stall at the later idle moments.
 	stallRate = 0.3
 )
 

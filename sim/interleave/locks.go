@@ -7,7 +7,7 @@ import (
 )
 
 // locks maps the address of each mutex to its current holders. The scheduler resumes a goroutine only
-// when the mutex that it wants is free, so the real mutex is never contended.
+// when the mutex that it wants is free, so the test body's goroutines never block each other on the real mutex.
 type locks map[unsafe.Pointer][]hold
 
 // hold is one acquisition of a lock that has not been released. An RWMutex with three readers has three holds.

@@ -183,7 +183,8 @@ func (m *minimizer) try(s schedule) {
 }
 
 // attempt runs a schedule if it is simpler than the simplest failing schedule so far, and the budget allows
-// another run. It returns nil unless the run has failed with a simpler schedule, or with a data race.
+// another run. Once a data race has been found, it runs nothing. It returns nil unless the run has failed with a
+// simpler schedule, or with a data race.
 func (m *minimizer) attempt(s schedule) *execution {
 	best := m.best.schedule.cost()
 	if s.cost() >= best || m.best.kind == dataRace || m.outOfBudget() {

@@ -8,12 +8,12 @@ import "slices"
 // becomes "g1#3:g2*4".
 
 // longPause is the number of turns that a goroutine must lose in a row for its pause to count as long. A schedule
-// writes a long pause as one deviation with a count, such as "g1#3:g2*4".
+// can write a long pause as one deviation with a count, such as "g1#3:g2*4".
 const longPause = fewDeviations + 1
 
-// compact returns an equivalent of a recorded schedule, in which each long pause is one deviation. Merging is safe
-// even if the deviations of two pauses alternate, because a replay depends only on the order of the deviations
-// that have the same position.
+// compact returns an equivalent of a recorded schedule, in which the deviations of each long pause are merged as
+// far as [mergeLeading] can merge them. Merging is safe even if the deviations of two pauses alternate, because a
+// replay depends only on the order of the deviations that have the same position.
 func (s schedule) compact() (compacted schedule) {
 	remaining := s.byPosition()
 	alreadyMerged := map[position]int{}
