@@ -8,7 +8,10 @@ import (
 
 // keyPattern matches a line that begins with a key. Its groups are the indentation, the dash of a list
 // item, the key with any quotes, and the rest of the line.
-var keyPattern = regexp.MustCompile(`^( *)(- +)?(\w[\w.-]*|"[^"]+"|'[^']+'):( .*)?$`)
+var keyPattern = regexp.MustCompile(`^( *)(- +)?([\pL\pN_][^:#]*|"[^"]+"|'[^']+'):( .*)?$`)
+
+// anchorsAndTags matches what may stand between a key and its value, as in "alice: &admin".
+var anchorsAndTags = regexp.MustCompile(`^([&!]\S*( +|$))+`)
 
 // quoted matches a string in quotes. [unclosedBrackets] removes such strings, because a bracket inside one opens
 // nothing.
@@ -19,7 +22,7 @@ type line struct {
 	number int
 	isItem bool   // isItem is true if the line begins with the dash of a list item.
 	key    string // key includes its quotes, if any. It is "" if the line does not begin with a key.
-	value  string // value is the text after the key, without a comment.
+	value  string // value is the text after the key, or after the dash if there is no key, without a comment.
 	// indent counts the leading spaces. keyOffset is where the key starts, which is after the dash in "- key:
 	// value".
 	indent, keyOffset int
@@ -29,9 +32,11 @@ type line struct {
 }
 
 func (l *line) keyName() string   { return strings.Trim(l.key, `"'`) }
-func (l *line) opensBlock() bool  { return l.key != "" && l.value == "" }
+func (l *line) opensBlock() bool  { return l.startsEntry() && l.value == "" }
 func (l *line) startsEntry() bool { return l.key != "" || l.isItem }
-func (l *line) fits() bool        { return l.list != 0 || l.mapping != 0 }
+
+// isMisfit reports whether the line begins with a key or a dash, but [arrange] has found no block for it.
+func isMisfit(l line) bool { return l.startsEntry() && l.list == 0 && l.mapping == 0 }
 
 func (l *line) shift(spaces int) {
 	l.indent += spaces
@@ -69,18 +74,19 @@ func contentLines(text string) (lines []line) {
 				literalOffset = indent - 1
 			}
 		default:
-			l.isItem = strings.HasPrefix(raw[indent:], "- ")
-			value := strings.TrimLeft(content, "- ")
+			value, isItem := strings.CutPrefix(content+" ", "- ")
+			l.isItem = isItem
 			if m := keyPattern.FindStringSubmatch(strings.TrimRight(raw, "\r\n")); m != nil {
-				value, _, _ = strings.Cut(m[4], " #")
-				value = strings.TrimSpace(value)
-				l.key, l.value = m[3], value
+				l.key, value = m[3], m[4]
 				l.keyOffset += len(m[2])
 			}
+			value, _, _ = strings.Cut(" "+value, " #")
+			l.value = anchorsAndTags.ReplaceAllString(strings.TrimSpace(value), "")
+
 			openBrackets, literalOffset = 0, -1
-			if startsWithAny(value, "[{") {
-				openBrackets = unclosedBrackets(value)
-			} else if startsWithAny(value, "|>") {
+			if startsWithAny(l.value, "[{") {
+				openBrackets = unclosedBrackets(l.value)
+			} else if startsWithAny(l.value, "|>") {
 				literalOffset = l.keyOffset
 			}
 		}

@@ -117,8 +117,8 @@ func TestBlameGoesToTheLineThatWasChanged(t *testing.T) {
 			"5:7: wrong indentation: this list item starts in column 7, but the item on line 6",
 		},
 		{
-			"a key in column 1", "steps:\n  - at: 3s\n    search: a\ngroup: g\n    via: d2\n    takes: 1s",
-			`4:1: wrong indentation: key "group" starts in column 1, but key "search" on line 3`,
+			"a key in column 1, or two keys that are too deep", "steps:\n  - at: 3s\n    search: a\ngroup: g\n    via: d2\n    takes: 1s",
+			`4:1: wrong indentation: either key "group" on line 4 or key "via" on line 5`,
 		},
 		{
 			"several shifted keys", "explore:\n  node: m1\n  actors:\n a: [{search: a}]\n b: [{search: b}]\n c: [{search: c}]",
@@ -140,6 +140,18 @@ func TestBlameGoesToTheLineThatWasChanged(t *testing.T) {
 			"an item's first line that is too deep", "about: >\n  text\nsteps:\n     - at: 1s\n    search: a\n  - at: 3s\n    search: c",
 			`4:6: wrong indentation`,
 		},
+		{"two keys that are too deep", "steps:\n  - at: 1s\n    search: a\n      takes: 1s\n      user: al", `4:7: wrong indentation: key "takes"`},
+		{"two keys under the dash", "steps:\n  - at: 1s\n    search: a\n  takes: 1s\n  user: al", `4:3: wrong indentation: key "takes"`},
+		{
+			"the last two keys of a group", "groups:\n  g:\n    node_limit: 1\n    by: role\n   resiliency_mode: enforced\n   shared_limit: 2",
+			`5:4: wrong indentation: key "resiliency_mode"`,
+		},
+		{"the first two keys of a file", " about: A text.\n seed: 1\ngroups: {}\nsteps: []", `1:2: wrong indentation: `},
+		{"a key that is far too deep", "steps:\n  - at: 1s\n    search: a\n              takes: 1s", `4:15: wrong indentation: key "takes"`},
+		{"a comment after the dash", "steps:\n  - # first\n    at: 1s\n    search: a\n     takes: 1s", `5:6: wrong indentation: key "takes" starts in column 6, but key "search"`},
+		{"a dash on a line of its own", "steps:\n  -\n    at: 1s\n    search: a\n     takes: 1s", `5:6: wrong indentation: key "takes" starts in column 6, but key "search"`},
+		{"a name with an umlaut", "groups:\n  büro:\n    node_limit: 1\n    by: role\n     shared_limit: 2", `5:6: wrong indentation: key "shared_limit"`},
+		{"a name with a space", "groups:\n  web shop:\n    node_limit: 1\n    by: role\n     shared_limit: 2", `5:6: wrong indentation: key "shared_limit"`},
 		{"a stray dash", "steps:\n  - {at: 1s, search: a}\n- expect:\n  - a == 200", `3:1: unexpected dash: key "expect"`},
 		{"a missing dash", "steps:\n  at: 1s\n    search: a\n  - at: 2s\n    search: b", `2:3: missing dash: key "at"`},
 	} {
@@ -181,6 +193,7 @@ func TestOnlyMisalignedKeysAreBlamedOnIndentation(t *testing.T) {
 		"steps:\n  - {at: 1s,\n   search: a}\n   - {search: b}":       "4:4: wrong indentation: this list item starts in column 4, but the item on line 2",
 		"cluster:\n  nodes 3 # c\n  queue: 5":                         "unexpected text",
 		"cluster:\n    data: 2\ngroups:\n        g: {}\n    h: {}":    `key "g" on line 4`,
+		"about: It is slow,\n  so beware: it takes long":              "unexpected colon",
 		"about: Beware: slow\n  seed: 1":                              "unexpected colon",
 		"groups:\n  g: \"a\" b":                                       "unexpected text",
 	} {
