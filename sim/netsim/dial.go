@@ -22,9 +22,9 @@ func (h *Host) DialPooled(ctx context.Context, address string) (net.Conn, error)
 	return h.dial(ctx, "tcp", address, true)
 }
 
-// HasPooled reports whether this host has a pooled connection to a port of the host to. That means that
-// [Host.DialPooled] would take no round trip, and that no earlier pooled dial to that host is still waiting for
-// its response.
+// HasPooled reports whether this host has a pooled connection to a port of the host to, and no pooled dial to that
+// host is still waiting for its response. [Host.DialPooled] then takes no round trip, unless the port has been
+// closed or its backlog is full.
 func (h *Host) HasPooled(to *Host, port int) bool {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()

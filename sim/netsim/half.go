@@ -115,7 +115,7 @@ func (h *half) stallLocked() {
 }
 
 // resumeLocked is called when the link's partitions have healed. It sends the delayed messages
-// again, and they arrive together.
+// again. They arrive together, except that none arrives before its original time.
 func (h *half) resumeLocked() {
 	h.stalled = false
 	at := h.net.nowLocked() + h.delayLocked()

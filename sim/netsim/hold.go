@@ -16,7 +16,7 @@ import (
 // flight is not held either, but the messages behind it are. During a partition, a message is only
 // held once the partition has healed.
 //
-// HoldBack(nil) ends this: the held messages arrive at once.
+// HoldBack(nil) ends this. Each held message then arrives at its normal time, or at once if that time has passed.
 func (n *Network) HoldBack(match func(from, to string, port int, what Kind) bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -219,7 +219,7 @@ func (p *PacketConn) ReadFrom(b []byte) (int, net.Addr, error) {
 	return k, d.from, nil
 }
 
-// ReadFromUDPAddrPort is like ReadFrom, but does not allocate an address.
+// ReadFromUDPAddrPort is like ReadFrom, but returns the address as a netip.AddrPort.
 func (p *PacketConn) ReadFromUDPAddrPort(b []byte) (int, netip.AddrPort, error) {
 	k, d, err := p.read(b)
 	return k, d.fromPort, err

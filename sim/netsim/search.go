@@ -16,8 +16,8 @@ type Sighting struct {
 	// Offset is the position of the pattern in the direction of the stream, or in the
 	// datagram.
 	Offset int64
-	// Next is the text that follows the pattern, up to 8 KiB. It only extends to the end of the write
-	// in which the pattern ended.
+	// Next is the text that follows the pattern, up to 8 KiB. It extends at most to the end of the
+	// write in which the pattern ended. If the pattern was split over writes, Next is shorter than the pattern.
 	Next string
 }
 

@@ -50,7 +50,7 @@ type profileColumn struct {
 type profileRow struct {
 	At    string        `json:"at,omitempty"`
 	Label string        `json:"label"`
-	Cells []profileCell `json:"cells"` // one for each column, or a single one if the row is the same in all
+	Cells []profileCell `json:"cells"` // one for each column, unless [profileRow.merged] has combined equal cells
 
 	start     float64 // in seconds; infinite for a step that never started
 	beginsLag bool

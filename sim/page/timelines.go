@@ -28,8 +28,8 @@ func withTimelines(listed, important []*result.Result) (some []*result.Result) {
 	return some
 }
 
-// mostPacked is an upper bound on how many times larger a history file is than its packed timeline. With it, a
-// history whose timeline cannot fit is skipped without being read.
+// mostPacked is a generous estimate of how many times larger a history file is than its compressed timeline. With
+// it, a history whose timeline is unlikely to fit into the page is skipped without being read.
 const mostPacked = 30
 
 // runTimeline is the JSON of a run's timeline.
@@ -42,7 +42,7 @@ type runTimeline struct {
 }
 
 // packedTimeline returns the timeline of a run, or those of an exploration's schedules. It returns nil if a run has
-// no history, or one that is certainly too large.
+// no history, or if the history's size suggests that the timeline needs more than room bytes; see [mostPacked].
 func packedTimeline(r *result.Result, open func(*result.Result) (fs.File, error), room int) ([]byte, error) {
 	if r.Exploration != nil {
 		return packedJSON(timeline.OfExploration(r))

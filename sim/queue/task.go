@@ -156,9 +156,9 @@ func (t *task) fire() {
 	case t.state == running:
 		t.target.finish(t)
 	case t.outstanding == 1 && t.now < t.lastCountedArrival && !t.cancelled:
-		// This is the last outstanding response, so it would start the search's next stage. But another
-		// response was counted ahead of its arrival, and is really still on its way. The search has to
-		// wait for that one too.
+		// Delay this response until lastCountedArrival. It is the only response that the search has not handled
+		// yet, so it would start the search's next stage. But to save events, [task.respond] handles most responses
+		// as soon as they are sent, and one of those has not reached the coordinator yet.
 		t.after(t.lastCountedArrival-t.now, t)
 	default:
 		t.handleResponse()

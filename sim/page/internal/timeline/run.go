@@ -12,7 +12,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// Run is the timeline of a run. Its times are on the clock of the file, so they are negative while the cluster starts.
+// Run is the timeline of a run. Its times count from time 0 of the scenario file, so they are negative while the
+// cluster starts.
 type Run struct {
 	End      time.Duration `json:"end"` // the time of the last event
 	Clients  []*Client     `json:"clients"`
@@ -105,8 +106,8 @@ func shiftToFileClock(events []history.Event, r *result.Result) {
 	}
 }
 
-// rows groups the events into rows. Consecutive events share a row if they are of the same search, client or node,
-// and happen at the same instant.
+// rows groups the events into rows. Consecutive events normally share a row if they are of the same search, client
+// or node, and happen at the same instant. [runBuilder.beginsRow] has the exceptions.
 func (b *runBuilder) rows() (rows []*RunRow) {
 	var row *RunRow
 	var earlier versionSpan // the versions that the current row's node has published in that row
