@@ -164,8 +164,8 @@ func (p *Process) Kill() {
 	_ = p.Close()
 }
 
-// Close stops the process and waits until it has ended. It returns an error if it
-// had to kill the process after stopTimeout.
+// Close stops the process and waits until it has ended. It returns an error if the process did not exit with code
+// 0, or if Close had to kill it after stopTimeout.
 func (p *Process) Close() error {
 	_ = p.input.Close() // the process stops at the end of its input
 	kill := time.AfterFunc(stopTimeout, func() { _ = p.command.Process.Kill() })

@@ -100,8 +100,8 @@ func (l *remoteLinks) dialAny(ctx context.Context, addresses []netip.AddrPort) (
 	return nil, errs[0]
 }
 
-// tlsConfig returns the TLS configuration for one connection to or from another cluster. It rereads that
-// cluster's certificate authority each time, since wlmsim up --secure replaces the file at each start.
+// tlsConfig returns the TLS configuration for one connection to or from another cluster. If [Security.RemoteCA] is
+// set, it rereads that file each time, since wlmsim up --secure replaces the file at each start.
 func (l *remoteLinks) tlsConfig() (*tls.Config, error) {
 	config := l.tls.Clone()
 	if l.security.RemoteCA == "" {

@@ -14,7 +14,7 @@ func (l *Log) Observe(e *history.Event) { l.update(func() { l.observeLocked(e) }
 
 // SearchMet records that a node has begun or counted a search. published is the cluster state that the node had
 // published by then. The log reads from it which groups are new and have no counters yet. The events cannot supply
-// that: none names a new group until its counters are created, which a crash can prevent.
+// that, because they do not list the groups of a published state.
 func (l *Log) SearchMet(node string, published *cluster.State) {
 	l.update(func() { l.lags.sawSearch(l.nodes.Process(node), published) })
 }

@@ -74,7 +74,8 @@ func (l *Log) Healing() { l.update(func() { l.healing = true }) }
 // Lifted records that the run is about to end a fault which has no end of its own.
 func (l *Log) Lifted(one *Injection) { l.update(func() { one.lifted = true }) }
 
-// FaultEnded records that a fault has been undone. It does nothing if the fault has ended before.
+// FaultEnded records that a fault has been undone. It does nothing if the fault has ended before. After
+// [Log.Healing], it also ignores a fault that was passed to [Log.Lifted], so that its row says "until the end".
 func (l *Log) FaultEnded(one *Injection) {
 	l.update(func() {
 		switch {
@@ -86,8 +87,8 @@ func (l *Log) FaultEnded(one *Injection) {
 	})
 }
 
-// Released records that a node no longer holds any goroutine at the named point step in its code. That ends all
-// holds there, whichever steps of the scenario injected them.
+// Released records that a node no longer holds any goroutine at step, which is a named point in the node's code.
+// That ends all holds at that point, whichever steps of the scenario injected them.
 func (l *Log) Released(node string, step probe.Step) {
 	l.update(func() {
 		l.cutShortLocked("released", func(f history.Fault) bool { return f == history.FaultKind(step).On(node) })

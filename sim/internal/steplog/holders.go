@@ -44,7 +44,7 @@ func sightingsOf(permits []*nodestate.Permit) []seenPermit {
 }
 
 // observe adds a newly granted shared permit to the list of each request that is waiting for a permit of the same
-// bucket. The tracker must have seen the event.
+// bucket. The tracker h.nodes must already have observed the event.
 func (h *holders) observe(e *history.Event) {
 	if probe.Step(e.Kind) != probe.SharedGrant {
 		return

@@ -32,7 +32,7 @@ type lag struct {
 // lags collects the registration lags during which a node has handled a search. The table omits all others.
 type lags struct {
 	open   map[string]*lag // by node
-	latest map[string]*lag // by node: the node's most recent lag in the slice shown
+	latest map[string]*lag // by node: the last of that node's entries in the field [lags.shown]
 	shown  []*lag
 }
 

@@ -176,7 +176,7 @@ func (t *Toolchain) TestCommand(ctx context.Context, verb string, args ...string
 func (t *Toolchain) Go() string { return filepath.Join(t.Root, "bin", "go") }
 
 // SharedCommand returns a go command with the overlay, and with the flags that a release of wlmsim is built with.
-// All of the project's builds and tests use these flags, so that they share Go's build cache. The flags are passed
+// Most of the project's builds and tests use these flags, so that they share Go's build cache. The flags are passed
 // in GOFLAGS, so that any go command that a test starts inherits them.
 func (t *Toolchain) SharedCommand(ctx context.Context, verb string, args ...string) *exec.Cmd {
 	c := t.TestCommand(ctx, verb, args...)

@@ -107,8 +107,8 @@ func hadNoEffect(r *result.Result, key string) bool {
 }
 
 // Describe says which values the runs of the entry drew. For example, "7 of 9 in 2.004s..2.031s" means that nine
-// runs tried a time in that span, and seven of them are in the entry. For a range without a [Key.Window], it
-// returns "".
+// runs tried a time in that span, and seven of them are in the entry. It returns "" for a time range in which
+// [Key.Window] finds no span that is too narrow to be chance.
 func (k *Key) Describe() string {
 	w, hasWindow := k.Window()
 	withoutEffect := k.count(func(d Draw) bool { return d.InEntry && !d.Tried })

@@ -36,13 +36,13 @@ func OptionalOf(w any) (o Optional) {
 // Requests watches what clients' requests cause: changes of the cluster state, cancellations of tasks, and messages
 // about shared permits.
 type Requests interface {
-	// Proposed is called with the outcome of a cluster state change, unless the client has stopped
-	// waiting for it.
+	// Proposed is called with the outcome of a cluster state change that has passed this node's own checks, unless
+	// the client has stopped waiting for it.
 	Proposed(cluster.Command, *rest.Result, error)
 	// TasksCancelled is called with the tasks that a client's request has cancelled.
 	TasksCancelled([]task.Info)
 	// SendingPermitMessage is called before the request for a shared permit, or its release, is sent to
-	// another node. responded is called if that node responds.
+	// another node. responded is called if this node reads a successful response to it.
 	SendingPermitMessage(owner string, r wlm.SharedRequest, release bool) (responded func())
 }
 

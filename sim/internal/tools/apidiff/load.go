@@ -85,9 +85,9 @@ func foreignAliases(m module, loaded []*packages.Package) map[string]string {
 	return aliases
 }
 
-// foreignAliasTarget returns the defined type behind t, if t is an alias that another module declares. A [fact]
-// names such an alias, and not its target, because the target can depend on the release of Go. An example is
-// encoding/json.RawMessage.
+// foreignAliasTarget returns the defined type behind t, if t is an alias that another module declares, and that
+// type is not generic. A [fact] names such an alias, and not its target, because the target can depend on the
+// release of Go. An example is encoding/json.RawMessage.
 func (m module) foreignAliasTarget(t types.Type) (*types.TypeName, bool) {
 	alias, isAlias := t.(*types.Alias)
 	target, isDefined := types.Unalias(t).(*types.Named)

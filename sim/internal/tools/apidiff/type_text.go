@@ -9,8 +9,8 @@ import (
 )
 
 // text returns a type in Go's syntax, and notes the defined types that it exposes. Unlike
-// [types.TypeString], it spells identical types alike: it resolves the module's aliases, leaves out
-// the names of parameters, and numbers type parameters, as in func[$0 any]($0).
+// [types.TypeString], it hides some differences in the spelling of identical types: it resolves the module's
+// aliases, leaves out the names of parameters, and numbers type parameters, as in func[$0 any]($0).
 func (d *describer) text(t types.Type) string {
 	switch t := t.(type) {
 	case *types.Alias:

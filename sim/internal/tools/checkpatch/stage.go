@@ -124,9 +124,9 @@ func (r result) verdict() (verdict, reason string, code int) {
 // testedPackage matches the line of go test for a package in which tests have run and passed.
 var testedPackage = regexp.MustCompile(`(?m)^ok +\t\S+\t\S+$`)
 
-// ranNoTest reports whether the output of a test command shows that no test has run in any package. A single
-// package without a test run does not count. That happens if the package has only TestManual tests, which are
-// skipped.
+// ranNoTest reports whether the output of a test command shows that no test has run in any package. It is false if
+// tests have passed in one package and none has run in another. No test runs in a package that has only TestManual
+// tests, because those are skipped.
 func ranNoTest(output string) bool {
 	return strings.Contains(output, "no tests to run") && !testedPackage.MatchString(output)
 }

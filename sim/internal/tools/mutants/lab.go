@@ -122,11 +122,12 @@ const inconclusive = "inconclusive"
 // columns are the kinds of checks that the table compares.
 var columns = [...]string{"fuzz", "scenarios", "explorations", "tests"}
 
-// findings has, for each kind of check in [columns], the first check that caught a mutant, or "" if none did.
+// findings has, for each kind of check in [columns], the first check that caught a mutant, [inconclusive], or "" if
+// all checks of that kind passed.
 type findings [len(columns)]string
 
-// checkAll runs every check on a mutant, and stops each kind of check as soon as it has caught the mutant. The
-// tests are those of the packages that the patch changes, except the Interleaved tests.
+// checkAll runs each kind of check in [columns] on a mutant, and stops each kind of check as soon as it has caught
+// the mutant. The tests are those of the packages that the patch changes, except the Interleaved tests.
 func (l *lab) checkAll(ctx context.Context, m *mutant) (found findings, err error) {
 	program, err := l.build(ctx, m)
 	if err != nil {

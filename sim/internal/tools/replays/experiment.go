@@ -110,8 +110,8 @@ func (e *experiment) passTime() {
 }
 
 // startSteadyClients starts clients that each wait for a response, and think, before their next search. The first
-// client's searches always time out if they are admitted. The second client's searches time out if a fault delays
-// them.
+// client's searches need longer than its timeout. The second client's searches time out if a fault makes them take
+// over a second.
 func (e *experiment) startSteadyClients() {
 	for i := range steadyClients {
 		s := search{user: pick(e.random, "alice", "bob"), takes: pick(e.random, 0, e.milliseconds(30, 200))}

@@ -19,7 +19,7 @@ type line struct{ test, text string }
 // event matches the lines with which package testing frames the output of a test.
 var event = regexp.MustCompile(`\x16(?:===|---) (RUN|CONT|PAUSE|NAME|PASS|SKIP|FAIL):? *(\S*)`)
 
-// add records a line, and reports whether a test has started or ended with it.
+// add records a line, and reports whether the line says that a test has started, paused, continued or ended.
 func (t *transcript) add(text string) (progressed bool) {
 	match := event.FindStringSubmatch(text)
 	if match == nil {
