@@ -91,7 +91,8 @@ func (t *Tracker) Process(node string) *Process {
 }
 
 // Namesake returns a second running process with a node's name, besides the process that has reported the node's
-// last event. It returns nil if there is none, which is the normal case.
+// last event. It returns nil if there is none, which is the normal case, or if that second process has published no
+// cluster state.
 func (t *Tracker) Namesake(node string) *Process {
 	if other := t.displaced[node]; other != nil && !other.Down && other != t.latest[node] {
 		return other

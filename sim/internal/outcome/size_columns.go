@@ -20,8 +20,8 @@ type SizeColumn struct {
 const visibleShare = 0.0005
 
 // SizeColumns returns the columns for the named load, group or user. The first is the throttled percentage, and
-// p95 is always among them. Most other metrics appear only if a goal refers to them, or if they count lost
-// searches and exceed [visibleShare] in some line of the table.
+// p95 is always among them. Most other metrics appear only if a goal refers to them. Those that point to a problem,
+// such as errors or partial responses, also appear if they exceed [visibleShare] in some line of the table.
 func SizeColumns(s *result.Sizing, name string) []SizeColumn {
 	m := &Metrics
 	wanted := func(metric string) bool {

@@ -17,7 +17,8 @@ const symptomSeparator = ", "
 const noResponseSymptom = "no response"
 
 // A search that is not served gets a 429, gets an error, or is given up by its client. For each of the three
-// cases, these lists name the metrics of a load that such a search changes.
+// cases, a list names metrics of a load that such a search can change. [Player.loadSymptoms] reports a case as a
+// symptom only for a condition that reads a metric in its list.
 var (
 	metricsOf429s = []string{
 		"served", "refused", "refused_share", "throttled", "throttled_share", "rejected", "status_429", "status_429_share",

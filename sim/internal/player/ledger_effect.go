@@ -65,7 +65,7 @@ func (e *Effect) Left(err error) {
 	}
 }
 
-// Impossible records that the step could not start. A run reports that as an inconclusive check.
+// Impossible records that the step could not start. That is normally reported as an inconclusive check.
 func (e *Effect) Impossible(err error) { e.note(&e.impossible, err.Error()) }
 
 // Done records that the step took effect if err is nil. Otherwise it records err as the reason why the

@@ -19,7 +19,7 @@ type differences struct {
 }
 
 // NoteDifference adds a note to the result, which says that the run has met a known difference from
-// OpenSearch. It does nothing before the first step or after the last client has finished. It never
+// OpenSearch. It does nothing before [Player.Start], or after [Player.Drain] has returned. It never
 // waits, so any goroutine of a node may call it without changing the run.
 //
 // The result has each message once. A message should name no time, and nothing else that depends on

@@ -38,12 +38,12 @@ type mention struct {
 }
 
 // next returns the label of the period from..until, such as `load "web" starts; ongoing: crash of d1`. The label
-// first names the faults and configuration changes that begin in the period or, if there are none, the faults that
-// have just ended. If merged is set, the period combines several for lack of rows, and its label also names the
-// faults that end within it. The label then names the loads that start or end, the rates of ramps, and what is
-// ongoing.
+// first names the slow requests that have just finished. Next come the faults and configuration changes that begin
+// in the period or, if there are none, the faults that have just ended. If merged is set, the period combines several
+// for lack of rows, and its label also names the faults that end within it. The label then names the loads that
+// start or end, the rates of ramps, and what is ongoing.
 //
-// brief is the same label, but abbreviates each long text that an earlier label already has. It is "" if nothing
+// brief is the same label, but may abbreviate a long text that an earlier label already has. It is "" if nothing
 // was abbreviated.
 func (l *labeler) next(from, until time.Duration, merged bool) (label, brief string) {
 	recent, ongoing := l.mentions(from, until, merged)

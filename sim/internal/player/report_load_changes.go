@@ -16,8 +16,8 @@ import (
 const rampPeriods = 6
 
 // loadChanges returns a timeline entry for each moment at which a load starts, ends or enters a new
-// stage of its ramp. The argument ofSteps lists the run's faults and configuration changes by start
-// time.
+// stage of its ramp. It leaves out time 0, and the ends after which a new period would show nothing; see
+// [Player.horizonFor]. The argument ofSteps lists the run's faults and configuration changes by start time.
 func (p *Player) loadChanges(ofSteps []change) (all []change) {
 	f := p.script.file
 	loadsEnd := load.End(f)
@@ -42,8 +42,8 @@ func (p *Player) loadChanges(ofSteps []change) (all []change) {
 				continue
 			}
 
-			// Without faults, the timeline has room to split a rising or falling stage into several
-			// rows. They show at which rate throttling begins.
+			// Without faults and configuration changes, the timeline has room to split a rising or falling stage
+			// into several rows. They show at which rate throttling begins.
 			parts := time.Duration(rampPeriods / len(slopes))
 			for part := time.Duration(1); part < parts; part++ {
 				add(withinStage, start+s.From+s.Length/parts*part, "")
