@@ -25,7 +25,8 @@ func (e *explanation) describeMonitoring() (all sentences) {
 }
 
 // describeWouldThrottle says how the statistic total_would_throttle of a goal's groups compares with the goal. That
-// statistic counts every first attempt of every search in a group, so it can exceed a goal that is met.
+// statistic can exceed a goal that is met. It covers all searches of a group, even if the goal is about only some
+// of them. It also counts a first attempt that is over the limit, even if a retry would succeed.
 func (e *explanation) describeWouldThrottle(g goal, groups []string) string {
 	growth, where := "Summed over all nodes, total_would_throttle", fmt.Sprintf("group %q", groups[0])
 	if len(groups) > 1 {

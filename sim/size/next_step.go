@@ -9,9 +9,9 @@ import (
 
 // nextStep tells the user what to do next. It gives the first advice that applies:
 //
-//  1. Measure the real cluster with wlmsim import --poll. This applies if the limit rests on an
-//     uncertain import, and polling is both untried and able to help. It also applies if polls
-//     missed throttled searches. A group that throttles must go into monitor mode first.
+//  1. Measure the real cluster with wlmsim import --poll. This applies if the limit rests on an uncertain import,
+//     and polling is both untried and able to help. It also applies if polls missed too many throttled searches
+//     ([Question.throttlesTooManyForPolls]). A group that throttles that many must go into monitor mode first.
 //  2. Try the limit in monitor mode. This applies if hasRequests is true, which means that the output
 //     includes the HTTP requests to set that up.
 //  3. Check the limit with wlmsim run.

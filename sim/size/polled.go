@@ -250,8 +250,8 @@ func (e *explanation) describePollDoubt() string {
 }
 
 // describePollCoverage returns text to append to a sentence. It says how many of the sized groups' searches the
-// polls saw, and is "" if nothing is known. It is also "" if the polls saw at least half of those searches, but the
-// cluster throttles too many ([Question.throttlesTooManyForPolls]).
+// polls saw, and is "" if nothing is known. It can also be "" if the polls saw at least half of those searches, but
+// the cluster throttles too many ([Question.throttlesTooManyForPolls]).
 //
 // sawFew is true if the polls saw under 50% of those searches. In tests on generated workloads, the recommended
 // limit was then often more than 1.5 times the true one. The text warns of that, unless the limit may also be too
