@@ -18,7 +18,7 @@ var dateComment = regexp.MustCompile(`^\s*\d{4}-\d\d-\d\d\s*$`)
 var errNumericComment = errors.New("// begins a comment, so the number after it would be ignored: " +
 	"divide with / or floor(a / b), or add a word to the comment")
 
-// checkComments rejects a comment that is only a numeric expression, as in "x < sent // 2", and returns its
+// checkComments rejects a // comment that is only a numeric expression, as in "x < sent // 2", and returns its
 // column. Its author has most likely meant Python's integer division. Any other comment is allowed.
 func (n *names) checkComments(text string) (col int, err error) {
 	for _, at := range stringOrComment.FindAllStringIndex(text, -1) {

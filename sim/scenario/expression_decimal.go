@@ -121,7 +121,8 @@ func nearestDuration(ns float64) (time.Duration, error) {
 // as 0.07. An approximation, such as the float for 1/3, has 15 to 17 digits.
 const maxDecimalDigits = 12
 
-// decimalOf returns the exact value of an integer or a short decimal number, and otherwise nil.
+// decimalOf returns the exact value of an integer, a duration (in nanoseconds) or a float with at most
+// [maxDecimalDigits] significant digits. Otherwise it returns nil.
 func decimalOf(v any) *big.Rat {
 	switch v := v.(type) {
 	case int:

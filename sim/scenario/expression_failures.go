@@ -9,9 +9,9 @@ import (
 	"strings"
 )
 
-// ExpectedFailures returns the ids of the failed requests in vars that the expression deliberately
-// tests. A failure counts as tested if the expression mentions its status (as in "a == 429"), reads
-// its error, or would have another value had the request succeeded.
+// ExpectedFailures returns the ids of the failed requests in vars that the expression deliberately tests. A failure
+// counts as tested if the expression mentions its status (as in "a == 429"), reads the error of any response, or
+// would have another value had the request succeeded.
 //
 // For an expectation in the request's own step, the returned id is "". In an exploration, observed
 // holds the compiled expressions of explore.observe; otherwise it is nil.

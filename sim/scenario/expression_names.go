@@ -32,7 +32,7 @@ type names struct {
 
 	// faults lists the ids of the injected faults, which load.NAME.during(ID) accepts.
 	faults []string
-	// requests maps the id of each request to its step.
+	// requests maps the id of each request to its step. It is filled only in the scope [InRun].
 	requests map[string]*Step
 	// observed maps each name in explore.observe to the unit of its value, such as a count. It is
 	// filled only in the scope [InOutcome].
