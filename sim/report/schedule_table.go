@@ -16,9 +16,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// Steps returns the step-by-step tables of an exploration, with a row for each step. There is a table for
-// each failing schedule. If only one schedule was executed, that schedule is shown even if it passed.
-// For a run without loads, it returns the table of what each step did.
+// Steps returns the step-by-step tables of an exploration, with a row for each step. There is a table for one example
+// schedule of each forbidden outcome and each failed check. If only one schedule was executed, that schedule is shown
+// even if it passed. For a run without loads, it returns the table of what each step did.
 func Steps(r *result.Result) string {
 	var b strings.Builder
 	p := &printer{Writer: &b}
@@ -39,8 +39,8 @@ func (s shownSchedule) has(kind string) bool {
 	return slices.ContainsFunc(s.steps, func(step result.Step) bool { return step.Kind == kind })
 }
 
-// shownSchedules returns each explored schedule that led to a forbidden outcome or a failed check. If only one
-// schedule was executed, it returns that schedule even if it passed.
+// shownSchedules returns the example schedule of each forbidden outcome and each failed check, if the result has that
+// schedule's steps. If only one schedule was executed, it returns that schedule even if it passed.
 func shownSchedules(r *result.Result) (schedules []shownSchedule) {
 	if r.Exploration == nil {
 		return nil
@@ -86,8 +86,8 @@ func firstFailure(checks []result.Check, schedules []shownSchedule) shownSchedul
 	return schedules[0]
 }
 
-// stepTables writes an exploration's failing schedules step by step: all of them, or in a condensed report
-// only that of the first failure.
+// stepTables writes the schedules from [shownSchedules] step by step. A shortened report (see [printer.condenses])
+// gets only the schedule of the first failure.
 func (p *printer) stepTables(r *result.Result) {
 	schedules := shownSchedules(r)
 	if !p.condenses(r) {

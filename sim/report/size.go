@@ -16,8 +16,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// tableWidth is the maximum width, in characters, of the table that wlmsim size prints. Columns that
-// do not fit continue in another table below.
+// tableWidth is the width, in characters, into which wlmsim size tries to fit its table. Columns that do not fit
+// continue in another table below.
 const tableWidth = 80
 
 // Sizing writes the report of wlmsim size: the recommended limit, a table of the limits that were
@@ -96,8 +96,8 @@ func (p *printer) requestLines(r result.Request, comment string) []string {
 	}
 }
 
-// SizingCSV writes the result of wlmsim size as CSV. For each configuration that was tried, there is
-// one row per load, group and user.
+// SizingCSV writes the result of wlmsim size as CSV. For each configuration that was tried, there is one row for each
+// entry in the Loads, Groups, Selected, Counted and Users of its [result.Line].
 func SizingCSV(w io.Writer, r *result.Result) error {
 	out := csv.NewWriter(w)
 	s := r.Sizing

@@ -24,7 +24,8 @@ const (
 	// maxClause is the width at which each clause of a step's result, such as an error's reason, is cut off, unless
 	// the report is verbose. Semicolons separate the clauses.
 	maxClause = 76
-	// maxStepResults is how many distinct results of one step are shown, unless the report is verbose.
+	// maxStepResults is how many distinct results of one step are shown, unless the report is verbose. A last line
+	// counts the others. If there is only one other result, it is shown in place of that line.
 	maxStepResults = 5
 	// minResultWidth keeps the results readable in a very narrow terminal.
 	minResultWidth = 20
@@ -41,8 +42,8 @@ type stepCells struct {
 }
 
 // stepRows writes a table of what each step of a run did. If the table is long and the report is not verbose, it
-// writes only the rows around the first failure, and appends hint to the lines that count the other rows. It
-// returns the rows that it has left out, in whole or in part.
+// writes only the rows around the first failure, or the first rows if nothing failed. It then appends hint to the
+// lines that count the other rows. It returns the rows that it has left out, in whole or in part.
 func (p *printer) stepRows(r *result.Result, hint string) (omitted []result.StepRow) {
 	rows := r.StepRows
 	if len(rows) == 0 {

@@ -124,8 +124,9 @@ func (p *printer) timelineTable(r *result.Result, periods []result.Period) {
 	p.describedTable(cells, 1)
 }
 
-// variedCauses returns the causes of 429s and of errors that the timeline counts separately. If all 429s have the
-// same cause, the line below the table of loads already names it, and the same goes for errors.
+// variedCauses returns the causes of 429s and of errors that the timeline counts separately. It leaves out the causes
+// of 429s if there is only one, because the text below the table of loads already names that cause. The same goes for
+// the causes of errors.
 func variedCauses(total outcome.Counts) (varied []outcome.Metric) {
 	for _, all := range [][]outcome.Metric{outcome.Causes(), outcome.ErrorCauses()} {
 		if causes := total.NonZero(all); len(causes) > 1 {

@@ -9,7 +9,7 @@ type Legacy struct {
 	VirtualSeconds float64   // the same as Result.SimulatedSeconds
 	LatencyMS      LatencyMS // the same as Searches.Latency; if [Result.Migrated], the latency of all searches
 
-	Strategy  string    // "random" if Exploration.Drawn, else "dfs"
+	Strategy  string    // "random" if Exploration.Drawn, else "dfs"; if [Result.Migrated], the stored value
 	Schedules int       // the same as Exploration.Schedules
 	Pruned    int       // 0, unless the result was read from format 1
 	Complete  bool      // the same as Exploration.Complete

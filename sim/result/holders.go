@@ -74,10 +74,12 @@ type Wait struct {
 	// Detail depends on Kind. For [WaitHold], it is the named step at which the searches were delayed. For
 	// [WaitSilent] and [WaitQueue], it is the fault that affects the node, such as "paused", or "" if there is
 	// none. For [WaitBacklog], it is "paused", or the named step at which the searches piled up.
-	Detail  string   `json:"detail,omitempty"`
-	Nodes   []string `json:"nodes,omitempty"` // the nodes that the searches waited for, or the aliases of remote clusters
-	Share   float64  `json:"share"`           // fraction of the holder's permits with this wait
-	Longest float64  `json:"longest"`         // [Holder.Longest] for the permits with this wait
+	Detail string   `json:"detail,omitempty"`
+	Nodes  []string `json:"nodes,omitempty"` // the nodes that the searches waited for, or the aliases of remote clusters
+	Share  float64  `json:"share"`           // fraction of the holder's permits with this wait
+	// Longest is the longest time, in seconds, for which a search with this wait held its permit. It is not the
+	// length of the wait alone. Time after the start of a later fault does not count.
+	Longest float64 `json:"longest"`
 	// CutShort is set if a search that a fault had blocked still held its permit when the next fault began.
 	// Longest is then only a lower bound.
 	CutShort bool `json:"cut_short,omitempty"`

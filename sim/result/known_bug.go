@@ -11,7 +11,7 @@ type KnownBug struct {
 	Why        string   // the [check.KnownBug.Why], which identifies the bug
 	Sentence   string   // the bug in plain words, from [check.DescribeBug]
 	Invariants []string // the names of the invariants that the bug has violated
-	Schedules  []string // the explored schedules in which it has violated them; nil for a run
+	Schedules  []string // the example schedules of those invariants' checks; nil for a run
 	Provoked   bool     // true if the bug is among [check.Result.FastDetectionBugs]
 }
 
