@@ -10,7 +10,7 @@ import (
 
 // shortenSchedule tries two shorter schedules for each entry of the failing schedule: one that ends before the
 // entry, and one that lacks only that entry. It reports whether that led to a failing schedule with fewer thread
-// switches. An entry is one thread's consecutive steps, such as "first×3".
+// switches, but returns false once the time is up. An entry is one thread's consecutive steps, such as "first×3".
 func (s *shrinker) shortenSchedule() (shorter bool) {
 	for i := 0; s.ctx.Err() == nil; i++ {
 		entries := strings.Fields(s.Failure.Schedule.String())
@@ -25,8 +25,9 @@ func (s *shrinker) shortenSchedule() (shorter bool) {
 	return false
 }
 
-// trySchedule replays entries, skipping the steps that cannot be taken. It keeps the executed schedule if that
-// fails and has fewer than limit entries.
+// trySchedule replays entries, skipping the steps that cannot be taken. It keeps the executed schedule, and returns
+// true, if that schedule fails the same check and has fewer than limit entries. The schedule may delay a request only
+// if the current failing schedule does too.
 func (s *shrinker) trySchedule(entries []string, limit int) bool {
 	schedule, err := explore.ParseSchedule(strings.Join(entries, " "))
 	if err != nil || len(schedule) == 0 {

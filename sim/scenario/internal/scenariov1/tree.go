@@ -18,8 +18,8 @@ const (
 	mapping shape = "a mapping"
 )
 
-// node is a YAML value that is easy to rearrange. Methods that only read accept nil, which
-// stands for a missing key.
+// node is a YAML value that is easy to rearrange. The methods text, items, get and remove accept a nil
+// receiver, which stands for a missing key.
 type node struct {
 	shape    shape
 	at       *token.Position

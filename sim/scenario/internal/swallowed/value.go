@@ -92,8 +92,9 @@ func splitAtKeys(typed string, isMissing func(string) bool) (entries []string, f
 // startsValue reports whether "key:" within a value is really a swallowed key, and not part of a name. before and
 // after are the text on each side of it.
 //
-// Normally it is a key only if a space follows the colon, so "ldap group:ops" is a name. It must also not follow
-// punctuation that nobody types in place of a comma, so "ann (group: ops)" and "ou=group: ops" are names.
+// Normally it is a key only if a space follows the colon, so "ldap group:ops" is a name. It must also not directly
+// follow one of the characters ( \ = @, which nobody types in place of a comma. So "ann (group: ops)" and
+// "ou=group: ops" are names.
 //
 // Losing an expectation or a limit does the most harm, so "expect" and the keys that end in "_limit" are caught in
 // more cases. Any space, digit or "[" after the colon is enough, and so is a key that stands as a word of its own.
