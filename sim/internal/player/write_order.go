@@ -31,8 +31,8 @@ func WithReceipt(ctx context.Context, r *Receipt) context.Context {
 	return context.WithValue(ctx, receiptKey{}, r)
 }
 
-// ReceiptOf returns the receipt of a request, or nil if the request is not from a step that changes a group or a
-// rule.
+// ReceiptOf returns the receipt of a request, or nil if it has none. Only the requests of steps that change a group
+// or a rule get a receipt, and they get none in an exploration.
 func ReceiptOf(ctx context.Context) *Receipt {
 	r, _ := ctx.Value(receiptKey{}).(*Receipt)
 	return r
@@ -111,6 +111,7 @@ func (p *Player) ResolveReceipts() {
 
 // overtaken returns the steps whose write was overtaken by that of a later step on the same group or rule. That
 // is, the later write was applied to, or built from, a cluster state that did not reflect the earlier write yet.
+// The order of two equal writes is ignored, unless only one of them was found invalid.
 func (o *writeOrder) overtaken() (steps []*scenario.Action) {
 	byTarget := map[target][]placedWrite{} // Each list is sorted by placedWrite.after.
 	for _, returned := range o.inStepOrder() {

@@ -29,7 +29,7 @@ func NewTracker(began time.Time) *Tracker {
 	return &Tracker{began: began, latest: sample{seen: began}}
 }
 
-// Add records a report, and returns whether the run's clock has advanced since the previous one.
+// Add records a report if the run's clock has advanced since the previous report, and returns whether it has.
 func (t *Tracker) Add(r Report, now time.Time) (advanced bool) {
 	if r.At <= t.latest.At {
 		return false
@@ -63,6 +63,7 @@ func (t *Tracker) Elapsed(now time.Time) time.Duration { return now.Sub(t.began)
 
 // Advancing reports whether the run is merely slow, as opposed to hanging. No fixed timeout suits every load and
 // machine, so a run counts as advancing until its clock has stood still for much longer than ever before.
+// Advancing returns false until a report has shown a time after 0.
 func (t *Tracker) Advancing(now time.Time) bool {
 	return t.latest.At > 0 && now.Sub(t.latest.seen) < time.Second+3*t.longestGap
 }

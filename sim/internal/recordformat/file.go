@@ -63,7 +63,8 @@ var loadName = regexp.MustCompile(`^(?:` + Load + `|` + SparedLoad + `)\d*$`)
 // IsLoadName reports whether the recorder may give a load this name.
 func IsLoadName(name string) bool { return loadName.MatchString(name) }
 
-// OriginOf returns the name of the load from which a spared load was split off, or "" for any other load.
+// OriginOf returns the name of the load from which a spared load was split off, or "" for any other load. If
+// all searches of the original load were spared, the file has no load with the returned name.
 func OriginOf(load string) string {
 	number, isSpared := strings.CutPrefix(load, SparedLoad)
 	if !isSpared || !IsLoadName(load) {

@@ -16,7 +16,8 @@ const manySearches = 500_000
 const bytesPerSearch = 56 + 112
 
 // hasRoom reports whether another search fits in memory, and grows r.Searches if it is large and full. If the
-// search does not fit, hasRoom makes all further reads of the file fail with an error that says so.
+// search does not fit, hasRoom makes all further reads of the file fail with an error that says so. It also
+// returns false if this pass over the file has already been aborted for another reason.
 func (r *reader) hasRoom() bool {
 	n := len(r.Searches)
 	if n < manySearches || n < cap(r.Searches) || r.source.err != nil {

@@ -138,7 +138,7 @@ func (r *reader) withoutCRIPrefix(line string) string {
 }
 
 // joinParts reassembles a line that a container runtime has split. It returns "" while partial is true, and the
-// whole line when its last part arrives.
+// whole line when its last part arrives. Parts that add up to [maxLineBytes] are returned without waiting for more.
 func (r *reader) joinParts(text, stream string, partial bool) string {
 	parts := &r.wrapping.parts[max(0, slices.Index([]string{"stdout", "stderr"}, stream))]
 	// A new log4j record begins, so the last part of the previous line was lost.

@@ -32,8 +32,8 @@ func (g Goroutine) Calls(function string) bool {
 	return slices.ContainsFunc(g.frames, func(f frame) bool { return f.function == function })
 }
 
-// All returns the goroutines of the process at one moment, in the order of their start. It leaves out the
-// goroutines of packages testing and bubble that only wait for a test or for a bubble's function to end. The whole
+// All returns the goroutines of the process at one moment, sorted by ID. It leaves out a goroutine whose innermost
+// call is one of the functions with which package testing or package bubble runs a test or a bubble. The whole
 // process stops during the dump.
 func All() []Goroutine {
 	var found []Goroutine
@@ -74,8 +74,8 @@ func BubbleID(stack string) uint64 {
 	return id
 }
 
-// parse parses the stack of a goroutine. It returns false if the text is not a stack,
-// or if the goroutine only waits for a test or for the function of a bubble.
+// parse parses the stack of a goroutine. It returns false if the text is not a stack, or if the innermost call is
+// one of the functions that run a test or a bubble; see [frame.machinery].
 func parse(stack string) (Goroutine, bool) {
 	lines := strings.Split(strings.TrimSpace(stack), "\n")
 	g, ok := parseHeader(lines[0])

@@ -94,7 +94,8 @@ func partAt(field reflect.Value, i int) reflect.Value {
 	return reflect.Indirect(field.Index(i))
 }
 
-// Change describes the oldest state that has changed since it was added, or returns "".
+// Change describes the oldest watched state that has changed since it was added, or returns "". Once a change has
+// been found, every later call describes that same change.
 func (s *States) Change() string {
 	s.passes++ // This outdates every part's intactIn, so that all parts are read again.
 	for i := 0; i < len(s.watched) && s.change == ""; i++ {
