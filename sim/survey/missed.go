@@ -208,7 +208,7 @@ func (t *polledTrace) guessIndices() (guessed int) {
 	return guessed
 }
 
-// nearestIndex returns the index of the search that started nearest to a time, or 0 if there is none.
+// nearestIndex returns the index expression of the search that started nearest to a time, or 0 if there is none.
 func nearestIndex(seen []seenSearch, at time.Duration) searchlog.Name {
 	if len(seen) == 0 {
 		return 0

@@ -373,8 +373,8 @@ func (t *polledTrace) whyEmpty(watched, stalled time.Duration) error {
 // searches that were missed during a stall, since they would all seem concurrent. A search that was last
 // seen before a stall is assumed to end one usual poll interval later.
 //
-// The result has the number of dropped searches (0 if unknown), and the total stalled time of the worst
-// node.
+// The result has the number of dropped searches (0 if unknown), and the total stalled time of the worst node. That
+// time is 0 if the nodes' counters show that no search was missed during a stall.
 func (t *polledTrace) leaveOutStalls(w *watcher) scenario.Distortion {
 	usual := max(pollInterval, median(t.spacings))
 	longest := min(stallFactor*usual, maxPollGap)

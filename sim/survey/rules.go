@@ -32,7 +32,7 @@ func (p *rulesPage) next() string {
 	return p.After[0]
 }
 
-// readRules fetches each of the cluster's rules once.
+// readRules fetches the cluster's rules, and adds each of them to w.Rules once.
 //
 // OpenSearch sorts the rules by ID only if the request has the parameter search_after. The first request omits that
 // parameter, because a cluster can forbid sorting by ID, and one page is often enough.

@@ -32,7 +32,7 @@ func (c *Cluster) Context() context.Context { return c.w.player.Context() }
 // first step.
 func (c *Cluster) Now() time.Duration { return c.w.player.Now() }
 
-// Nodes returns the names of all nodes in the order of their first start.
+// Nodes returns the names of the local cluster's nodes, running or not, in the order of their first start.
 func (c *Cluster) Nodes() []string { return c.w.local.nodeNames() }
 
 // Leader returns the name of the current leader, or "".
@@ -79,10 +79,9 @@ func (c *Cluster) Address(name string) (string, error) {
 	return m.host.Name() + ":" + strconv.Itoa(m.port(httpPort)), nil
 }
 
-// Begin starts a scenario step, such as a search or a fault, without waiting for its end. text is
-// the step's YAML, as it would be written in a file; see [scenario.File.Then]. If the step sends a
-// request, Begin returns that request's ID. To evaluate an expectation, use [Cluster.Holds]
-// instead.
+// Begin starts a scenario step, such as a search or a fault, without waiting for its end. text is the step's YAML,
+// as it would be written in a file; see [scenario.File.Then]. Begin returns the ID that text gives the step, or ""
+// if the step has none. To evaluate an expectation, use [Cluster.Holds] instead.
 func (c *Cluster) Begin(text string) (id string, err error) { return c.w.player.Begin(text) }
 
 // BeginSearch starts a search without waiting for its response. Unlike with [Cluster.Begin], the
