@@ -40,8 +40,8 @@ func (inc *incarnation) recordIfNameIsShared(withdrawn []*incarnation) {
 }
 
 // retireReplaced stops a node that has been replaced, and no longer expects it in the cluster. A node has been
-// replaced if the leader's cluster state gives its name to another node, which is ready and has not withdrawn. One
-// call stops at most one node.
+// replaced if the leader's cluster state gives its name to another node, which is ready and still applies
+// cluster states. One call stops at most one node.
 func (sc *scenarioCluster) retireReplaced() {
 	leader := sc.leader()
 	if leader == nil {

@@ -93,7 +93,7 @@ func (inc *incarnation) outcomesOf(group string) (total scenario.Outcomes) {
 }
 
 // permitsOf returns how many permits of a group are in use on a node. If the run tracks [peaks], it
-// also returns the most that any one bucket of the group has had in use there.
+// also returns the most permits of node_limit that any one bucket of the group has had in use there.
 func (w *world) permitsOf(node, group string) (scenario.Permits, error) {
 	inc, err := w.runningNode(node)
 	if err != nil {

@@ -101,7 +101,7 @@ func (w *world) lostOutcomes(m scenario.Metric) string {
 		strings.Join(m.Names, "."))
 }
 
-// whyLost explains in words why a node has lost counts of a group's searches: it crashed, or the
+// whyLost explains in words why a node has lost counts of a group's searches: it crashed or stopped, or the
 // group was deleted. It returns "" if nothing was lost. field names the counter, or is "" for all
 // counters. If node is "", it looks at every node of the group's cluster.
 func (w *world) whyLost(node, group, field string) string {

@@ -19,10 +19,10 @@ func (sc *scenarioCluster) tellChecks(e history.Event) {
 	}
 }
 
-// tellIfJoined tells the invariant checks if the node with this name is now a full member: it is ready, the
-// committed state lists it, and no other running node claims its name. The checks then stop tolerating the effects
-// of its join, of its lost disk or of a second node with its name; see [history.NodeJoined]. It must be called
-// whenever one of these conditions may have changed.
+// tellIfJoined tells the invariant checks if the node with this name is now a full member: it is ready, it is not
+// leaving, it still applies cluster states, the committed state lists it, and no other running node claims its name.
+// The checks then stop tolerating the effects of its join, of its lost disk or of a second node with its name; see
+// [history.NodeJoined]. tellIfJoined must be called whenever one of these conditions may have become true.
 func (sc *scenarioCluster) tellIfJoined(name string) {
 	inc, latest := sc.w.member(name).current.Load(), sc.commits.latest()
 	if inc == nil || latest == nil || !inc.node.CaughtUp() || inc.isLeaving() || inc.stalled.Err() != nil {

@@ -26,8 +26,8 @@ type loggedOperation struct {
 	receipt *player.Receipt
 }
 
-// sortKey returns the version that a write has produced. For a write of unknown outcome whose commit nobody
-// has seen, the key is above all versions. For reads and for other failed writes, the key is 0.
+// sortKey returns the version that a write has produced. For a write of unknown outcome to which no commit
+// has been attributed, the key is above all versions. For reads and for other failed writes, the key is 0.
 func (o loggedOperation) sortKey() uint64 {
 	if o.Command == nil || o.Err == nil || !outcomeUnknown(o.Err) {
 		return o.version
@@ -51,9 +51,9 @@ func (l *operationLog) append(o loggedOperation) {
 	l.operations = append(l.operations, o)
 }
 
-// list returns the operations. Writes are in the order of their commits, because the linearizability check
-// tries that order first. The result is never nil, because nil would tell the check that the run did not
-// record operations.
+// list returns the operations. Writes whose versions are known are in the order of their commits, because the
+// linearizability check tries that order first. The result is never nil, because nil would tell the check that the
+// run did not record operations.
 func (l *operationLog) list() []check.Operation {
 	l.mu.Lock()
 	logged := slices.Clone(l.operations)

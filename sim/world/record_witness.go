@@ -42,7 +42,7 @@ func (w *nodeWitness) uniqueName(search string) (string, bool) {
 	return w.searchNames.uniqueName(search)
 }
 
-// Applying is [check.Witness.Applying]. It also records the limits of the state, if the run keeps its history.
+// Applying is [check.Witness.Applying]. It also records the limits of the state, if [Options.Keep] is above 0.
 func (w *nodeWitness) Applying(s *cluster.State) {
 	if w.inc.m.w.options.Keep > 0 {
 		w.inc.m.cluster.limits.see(s)
@@ -91,7 +91,8 @@ func (w *nodeWitness) TransportingPermitMessage(owner string, r wlm.SharedReques
 	return w.Witness.TransportingPermitMessage(owner, r, release)
 }
 
-// ShardCompleted calls [check.Witness.ShardCompleted], unless the run has stopped recording events.
+// ShardCompleted calls [check.Witness.ShardCompleted] through [recorder.showCompletion], which can drop the
+// completion once the run has stopped recording events.
 func (w *nodeWitness) ShardCompleted(group string) { w.inc.m.w.record.showCompletion(w.Witness, group) }
 
 // RequestLost implements [witness.Losses].

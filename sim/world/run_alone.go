@@ -21,7 +21,8 @@ type Alone struct {
 
 // StartAlone starts a node with the settings, users, groups, rules and indices of a scenario file.
 // Messages take no time, and neither does a search unless it sets its own duration. StartAlone
-// fails if the file has anything that needs a clock or more nodes, such as steps.
+// fails if the file has "steps", "load", "explore", "expect", "breaks", "remotes", "cluster.delays" or
+// "cluster.coordinators". It starts one node even if the file asks for more.
 //
 // It must be called inside a bubble, which is a group of goroutines with a simulated clock; see
 // package bubble. The caller must call [Alone.Close] afterwards.

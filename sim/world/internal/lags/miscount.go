@@ -38,7 +38,7 @@ func (t *Tracker) countLocked(n *progress, group, countedOn string) {
 	}
 }
 
-// failedCounts has the 429s that nodes could not count although their groups had counters.
+// failedCounts has the 429s that nodes could not count for a reason other than a registration lag.
 type failedCounts struct {
 	lost          int
 	nodes, groups map[string]bool
@@ -56,9 +56,13 @@ func (t *Tracker) countFailureLocked(n *progress, group string) {
 	t.failed.groups[group] = true
 }
 
-// lagLosesCount reports whether a node's lag explains a 429 that was counted nowhere. It does not if an
-// injected failure is the cause, or if the known bug [wlm.FailureSwallowsRejection] admits the search,
-// which then gets no 429 at all.
+// lagLosesCount reports whether a node's registration lag can explain a 429 that was counted nowhere. It cannot
+// tell whether an injected failure was the real cause.
+//
+// While the node changes an unsynchronized map of counters ([wlm.CountersPlain]), the lag makes the count fail. The
+// known bug [wlm.FailureSwallowsRejection] then admits the search, so there is no 429 to explain. At other times,
+// the lag explains the loss if the node's listeners have not all seen the group yet, unless
+// [wlm.MissingDefaultGroup] would have counted the 429 on the default group.
 func (t *Tracker) lagLosesCount(n *progress, group string) bool {
 	changingMap := n.step == probe.MapWriteBegin || n.step == probe.MapWriteEnd
 	if changingMap && t.switches.Counters == wlm.CountersPlain {

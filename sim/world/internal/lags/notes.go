@@ -15,7 +15,8 @@ import (
 )
 
 const (
-	// maxNotes is the most notes of each kind, so that a run with many groups or lags still fits a screen.
+	// maxNotes is how many outdated limits, and how many miscounts, get a note of their own. One more note of each
+	// kind sums up the rest, so that a run with many groups or lags still fits a screen.
 	maxNotes = 6
 	// maxNames is the most nodes that a note lists.
 	maxNames = 4

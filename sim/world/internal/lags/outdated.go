@@ -44,7 +44,7 @@ func (l limit) String() string {
 	return text
 }
 
-// changedLimits returns the IDs of the groups whose limits differ between two states.
+// changedLimits returns the IDs of the groups whose limits differ between two states, and of all deleted groups.
 func (t *Tracker) changedLimits(prev, next *cluster.State) (groups []string) {
 	if prev.Mode() == next.Mode() && slices.Equal(prev.Groups(), next.Groups()) {
 		return nil

@@ -35,7 +35,7 @@ func (t *Tracker) SawCommand(c cluster.Command) (done func()) {
 	}
 }
 
-// limitChangedByLocked returns a group's ID and its new limit, if a command would change one.
+// limitChangedByLocked returns a group's ID and its new limit, if c updates a group and would change its limit.
 func (t *Tracker) limitChangedByLocked(c cluster.Command) (group string, wanted limit, ok bool) {
 	command, isUpdate := c.(*cluster.UpdateGroup)
 	if !isUpdate {
