@@ -59,10 +59,10 @@ func (t *Tracker) countFailureLocked(n *progress, group string) {
 // lagLosesCount reports whether a node's registration lag can explain a 429 that was counted nowhere. It cannot
 // tell whether an injected failure was the real cause.
 //
-// While the node changes an unsynchronized map of counters ([wlm.CountersPlain]), the lag makes the count fail. The
-// known bug [wlm.FailureSwallowsRejection] then admits the search, so there is no 429 to explain. At other times,
-// the lag explains the loss if the node's listeners have not all seen the group yet, unless
-// [wlm.MissingDefaultGroup] would have counted the 429 on the default group.
+// While the node changes an unsynchronized map of counters ([wlm.CountersPlain]), the lag explains the loss. The
+// exception is a run with the known bug [wlm.FailureSwallowsRejection], which admits the search, so that there is no
+// 429 to explain. At other times, the lag explains the loss if the node's listeners have not all seen the group yet,
+// unless [wlm.MissingDefaultGroup] would have counted the 429 on the default group.
 func (t *Tracker) lagLosesCount(n *progress, group string) bool {
 	changingMap := n.step == probe.MapWriteBegin || n.step == probe.MapWriteEnd
 	if changingMap && t.switches.Counters == wlm.CountersPlain {
