@@ -29,7 +29,7 @@ func (b countedBucket) add(p *countedPermit) {
 }
 
 // reindex moves a permit from inUse to unused if its search has ended or its coordinator has died. It must be called
-// whenever the permit's field ended or orphaned has been set.
+// after p.ended or p.orphaned has been set.
 func (b countedBucket) reindex(p *countedPermit) {
 	if p.ended || p.orphaned {
 		delete(b.inUse, p.number)
