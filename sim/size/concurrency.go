@@ -22,7 +22,7 @@ const (
 //
 //   - Some of its searches have no logged start time or duration.
 //   - The user compares a setting that is not a limit, such as the number of nodes.
-//   - Any per-user limit is being sized for several users that wlmsim import made up.
+//   - A per-user limit, even that of another group, is being sized for several users that wlmsim import made up.
 func (e *explanation) concurrency() (charts []result.Concurrency) {
 	q, chosen := e.q, e.chosen()
 	for _, g := range chosen.file.Groups {

@@ -9,8 +9,8 @@ import (
 )
 
 // stepsBefore names the latest steps that began or ended at or before a time, such as "crash of d2". These are the
-// steps that opened the timeline's period at that time. It returns "" if only the start of the run or a change of a
-// load opened the period. The time is in seconds.
+// steps that opened the timeline's period at that time. It returns "" if no step opened the period, which then
+// began with the start of the run or a change of a load. The time is in seconds.
 //
 // It reads the changes instead of the timeline's periods, because a merged period may have steps that came after
 // that time. It ignores what is only a consequence of another step: the decisions of failure detection, the end of

@@ -85,8 +85,8 @@ func foreignAliases(m module, loaded []*packages.Package) map[string]string {
 	return aliases
 }
 
-// foreignAliasTarget returns the defined type behind t, if t is an alias that another module declares, and that
-// type is not generic. A [fact] names such an alias, and not its target, because the target can depend on the
+// foreignAliasTarget returns the defined type behind t, if t is an alias that another module declares, and the
+// defined type is not generic. A [fact] names such an alias, and not its target, because the target can depend on the
 // release of Go. An example is encoding/json.RawMessage.
 func (m module) foreignAliasTarget(t types.Type) (*types.TypeName, bool) {
 	alias, isAlias := t.(*types.Alias)
