@@ -8,7 +8,7 @@ import (
 
 // keyPattern matches a line that begins with a key. Its groups are the indentation, the dash of a list
 // item, the key with any quotes, and the rest of the line.
-var keyPattern = regexp.MustCompile(`^( *)(- +)?([\pL\pN_][^:#]*|"[^"]+"|'[^']+'):( .*)?$`)
+var keyPattern = regexp.MustCompile(`^( *)(- +)?([\pL\pN_][^:#,[\]{}]*|"[^"]+"|'[^']+'):( .*)?$`)
 
 // anchorsAndTags matches what may stand between a key and its value, as in "alice: &admin".
 var anchorsAndTags = regexp.MustCompile(`^([&!]\S*( +|$))+`)
@@ -76,7 +76,7 @@ func contentLines(text string) (lines []line) {
 		default:
 			value, isItem := strings.CutPrefix(content+" ", "- ")
 			l.isItem = isItem
-			if m := keyPattern.FindStringSubmatch(strings.TrimRight(raw, "\r\n")); m != nil {
+			if m := keyPattern.FindStringSubmatch(strings.TrimRight(raw, "\r\n")); m != nil && !isProse(m[3], m[4]) {
 				l.key, value = m[3], m[4]
 				l.keyOffset += len(m[2])
 			}
@@ -93,6 +93,14 @@ func contentLines(text string) (lines []line) {
 		lines = append(lines, l)
 	}
 	return lines
+}
+
+// isProse reports whether a line that has the form "key: value" more likely continues a text or a comment, as in
+// "so beware: it is slow". An unquoted key of several words, such as a group's name, has a mapping or a list for
+// its value.
+func isProse(key, value string) bool {
+	value = strings.TrimSpace(value)
+	return strings.Contains(key, " ") && !startsWithAny(key, `"'`) && value != "" && !startsWithAny(value, "[{&#")
 }
 
 func startsWithAny(text, characters string) bool { return strings.IndexAny(text, characters) == 0 }
