@@ -82,7 +82,7 @@ func (c *campaign) again(ctx context.Context, b batch, out string, end *ending) 
 
 		if found.Verdict != check.Failed {
 			found.Result = second.check()
-			if second != end { // Save all of the retry's standard error, since the check quotes only its beginning.
+			if second != end { // Save all of the retry's standard error, since the check quotes at most an excerpt.
 				noise += "\nretried in isolation:\n" + second.noise.String()
 			}
 		}

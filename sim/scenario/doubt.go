@@ -6,10 +6,10 @@ package scenario
 type Doubt struct {
 	// Text says what the import guessed, and how to settle the doubt.
 	Text string `yaml:"text" jsonschema:"required"`
-	// TooLittleLoadIf is the condition under which the scenario has too few or too short searches,
+	// TooLittleLoadIf says in plain words when the scenario has fewer or shorter searches than the real traffic,
 	// such as "the durations are seconds". Default: there is none.
 	TooLittleLoadIf string `yaml:"too_little_load_if"`
-	// TooMuchLoadIf is the condition under which the scenario has too many or too long searches.
+	// TooMuchLoadIf says in plain words when the scenario has more or longer searches than the real traffic.
 	// Default: there is none.
 	TooMuchLoadIf string `yaml:"too_much_load_if"`
 }

@@ -57,16 +57,21 @@ func (t *polledTrace) usualCounts() []map[searchlog.Name]int {
 	return usual
 }
 
-// placeInWindow gives an index expression to the searches that polls missed in one time window, and adds them to
-// the trace. It returns how many of the added searches may be in the wrong workload group.
+// placeInWindow adds to the trace the searches that no poll saw during w, which is the time between two readings of
+// the per-index counters. It returns how many of the added searches are guesses: those on an index that several
+// workload groups search, and the extra searches described below.
 //
-// It combines two counts of the missed searches. w.unseen has their number for each index expression, but not their
-// nodes. intervals has their number for each node between two polls, but not their indices. Each search that is
-// added is subtracted from both counts.
+// Each search needs an index expression, a node and a time, so placeInWindow matches up two counts of the missed
+// searches. w.unseen has their number for each index expression, but not their nodes. intervals has their number
+// for each node between two successive polls, but not their indices. Matched searches are subtracted from both counts.
 //
-// usual has each expression's usual number of missed searches per window. That many are spread at random over the
-// intervals. An excess of more than two standard deviations is treated as a burst and kept together, because
-// spreading it out would make the limit too low.
+// usual has each expression's usual number of missed searches per window. An excess of more than two standard
+// deviations over that number is a burst, whose searches are kept together. Spreading a burst out would lower the
+// trace's peak concurrency, so a throttling limit chosen from the trace would be too low. All other searches are
+// spread over the intervals at random.
+//
+// A burst can also add extra searches, beyond those that w.unseen counts; see [polledTrace.placeBurst] and
+// [polledTrace.copyBurstToRivals].
 func (t *polledTrace) placeInWindow(
 	w window, intervals []interval, usual map[searchlog.Name]int, random *rand.Rand,
 ) (guessed int) {

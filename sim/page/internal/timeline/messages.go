@@ -87,8 +87,9 @@ type searchMessages struct {
 	answered  *history.Event // the event that ended the request for a shared permit
 	fannedOut *history.Event
 	abandoned []*Message
-	// misleading has the abandoned messages that may still arrive. The history could record such an arrival as
-	// that of a later message; see [messageMatcher].
+	// misleading has the messages that their senders have stopped waiting for, but that may still arrive. If such a
+	// message does arrive, the history mistakes it for the search's next message between the same two nodes. So that
+	// next message's time of arrival is shown as unknown; see [messageMatcher].
 	misleading []*Message
 }
 
