@@ -96,12 +96,15 @@ func contentLines(text string) (lines []line) {
 }
 
 // isProse reports whether a line that has the form "key: value" more likely continues a text or a comment, as in
-// "so beware: it is slow". An unquoted key of several words, such as a group's name, has a mapping or a list for
-// its value.
+// "so beware: it is slow". An unquoted key of several words, such as a group's name, usually has a mapping or a
+// list for its value.
 func isProse(key, value string) bool {
 	value = strings.TrimSpace(value)
-	return strings.Contains(key, " ") && !startsWithAny(key, `"'`) && value != "" && !startsWithAny(value, "[{&#")
+	return isSeveralWords(key) && value != "" && !startsWithAny(value, "[{&#")
 }
+
+// isSeveralWords reports whether a key has a space, and is not in quotes.
+func isSeveralWords(key string) bool { return strings.Contains(key, " ") && !startsWithAny(key, `"'`) }
 
 func startsWithAny(text, characters string) bool { return strings.IndexAny(text, characters) == 0 }
 

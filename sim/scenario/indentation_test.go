@@ -153,8 +153,12 @@ func TestBlameGoesToTheLineThatWasChanged(t *testing.T) {
 		{"a name with an umlaut", "groups:\n  büro:\n    node_limit: 1\n    by: role\n     shared_limit: 2", `5:6: wrong indentation: key "shared_limit"`},
 		{"a name with a space", "groups:\n  web shop:\n    node_limit: 1\n    by: role\n     shared_limit: 2", `5:6: wrong indentation: key "shared_limit"`},
 		{"a last step in column 1", "steps:\n  - {at: 1s, search: a}\n  - {at: 2s, search: b}\n- {at: 4s, search: d}", "4:1: wrong indentation"},
-		{"an item among keys", "load:\n  a: {burst: 1}\n  - {burst: 2}", "3:3: "},
-		{"a dash between sections", "about: A text.\n-\ngroups: {}", "2:1: "},
+		{"an item among keys", "load:\n  a: {burst: 1}\n  - {burst: 2}", `3:3: want "key: value"`},
+		{"a dash between sections", "about: A text.\n-\ngroups: {}", `2:1: want "key: value"`},
+		{
+			"the first of two items without its dash", "steps:\n    at: 1s\n    search: a\n  - at: 2s\n    search: b",
+			`2:5: wrong indentation: either key "at" on line 2 or the list item on line 4`,
+		},
 		{"a stray dash", "steps:\n  - {at: 1s, search: a}\n- expect:\n  - a == 200", `3:1: unexpected dash: key "expect"`},
 		{"a missing dash", "steps:\n  at: 1s\n    search: a\n  - at: 2s\n    search: b", `2:3: missing dash: key "at"`},
 	} {
@@ -199,6 +203,7 @@ func TestOnlyMisalignedKeysAreBlamedOnIndentation(t *testing.T) {
 		"about: It is slow,\n  so beware: it takes long":              "unexpected colon",
 		"cluster {data: 1,\n         managers: 1}\nsteps: []":         "unexpected colon",
 		"about: >\n  It is slow, and\n so beware: it takes long":      "unexpected text",
+		"about: It runs two loads\n  in this order:\n  web and batch": "unexpected colon",
 		"about: Beware: slow\n  seed: 1":                              "unexpected colon",
 		"groups:\n  g: \"a\" b":                                       "unexpected text",
 	} {
