@@ -172,9 +172,9 @@ func (d *Dir) restore() error {
 // files themselves, or the ID of another start for that start's backups.
 func (d *Dir) wroteVersion(id string) bool {
 	if d.users == nil {
-		// The content of the users file normally tells which run of `up --secure` wrote a version. But this run's
+		// The content of the users file normally tells which start of `up --secure` wrote a version. But this start's
 		// Replace failed before it had written that file, so there is nothing to compare. The failure was only a
-		// moment ago, so assume that no other run has replaced the files, and treat the current ones as this run's.
+		// moment ago, so assume that no other start has replaced the files, and treat the current ones as its own.
 		return id == current
 	}
 	return hasContent(d.usersFile().path(id), d.users)
