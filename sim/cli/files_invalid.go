@@ -9,7 +9,7 @@ import (
 )
 
 // invalidFilesError means that a command stopped before it had any result, because some of its files are invalid.
-// It lists those files, so that [campaignFlags.reportInvalid] can show them to a CI service.
+// It lists those files, so that [errorReporter] can show them to a CI service.
 type invalidFilesError struct {
 	error
 	files []ciformat.InvalidFile
@@ -38,13 +38,4 @@ func joinInvalid(files []ciformat.InvalidFile) error {
 		}
 	}
 	return usageError{invalidFilesError{errors.Join(errs...), distinct}}
-}
-
-// reportInvalid writes a report that lists the invalid files, if err is an [invalidFilesError] and --format is one
-// that a CI service reads. It returns err, together with any error from writing.
-func (w *campaignFlags) reportInvalid(err error) error {
-	if invalid, ok := errors.AsType[invalidFilesError](err); ok {
-		return errors.Join(err, ciformat.WriteInvalid(w.Stdout, w.Format, invalid.files))
-	}
-	return err
 }

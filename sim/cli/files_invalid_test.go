@@ -11,13 +11,15 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-func TestAnnotationsSayIfAFileHasMoreErrors(t *testing.T) {
+func TestOnlyStandardErrorSaysThatAFileHasMoreErrors(t *testing.T) {
 	for _, count := range []int{scenario.MaxFaults, scenario.MaxFaults + 1} {
 		path := filepath.Join(t.TempDir(), "f.yaml")
 		require.NoError(t, os.WriteFile(path, []byte("steps:\n"+strings.Repeat("  - {at: 1s, search: 1}\n", count)), 0o666))
-		code, out, _ := command("run", path, "--format", "github")
+		code, out, log := command("run", path, "--format", "github")
 		require.Equal(t, exitUsage, code)
 		require.Equal(t, scenario.MaxFaults, strings.Count(out, "must be a string"))
-		require.Equal(t, count > scenario.MaxFaults, strings.Contains(out, "has more errors than the 100 that are shown"))
+		require.Equal(t, scenario.MaxFaults, strings.Count(out, "::error "))
+		require.Equal(t, scenario.MaxFaults, strings.Count(log, "must be a string"))
+		require.Equal(t, count > scenario.MaxFaults, strings.Contains(log, "and 1 more"))
 	}
 }

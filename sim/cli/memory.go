@@ -16,7 +16,7 @@ import (
 //
 // The commands `up` and `node` are not watched, because their nodes' circuit breaker rejects requests instead. Nor
 // are worker processes, whose crashes the parent process reports.
-func exitBeforeOutOfMemory(c *cobra.Command) (stop func()) {
+func exitBeforeOutOfMemory(c *cobra.Command, reporter errorReporter) (stop func()) {
 	if slices.Contains([]string{"up", "node"}, c.Name()) || c.Flags().Changed("exit-with-parent") {
 		return func() {}
 	}
@@ -26,7 +26,7 @@ func exitBeforeOutOfMemory(c *cobra.Command) (stop func()) {
 		return func() {}
 	}
 	return memwatch.Watch(func(err error) {
-		fmt.Fprintf(c.ErrOrStderr(), "wlmsim: %v; use smaller files, or fewer searches, shards or nodes\n", err)
+		reporter.report(c, fmt.Errorf("%w; use smaller files, or fewer searches, shards or nodes", err))
 		// The process exits at once, because a simulation or file decoder could not be cancelled
 		// before memory runs out.
 		os.Exit(exitInconclusive)

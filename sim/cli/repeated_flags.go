@@ -69,7 +69,8 @@ func singleValues(flags *pflag.FlagSet, args []string) map[string][]string {
 	return given
 }
 
-// mayBeSecret reports whether a flag's value could be a password, a key, or a URL with a login.
+// mayBeSecret reports whether a flag's value could be a password, a key, or a login with a password.
 func mayBeSecret(flag, value string) bool {
-	return strings.HasSuffix(flag, "password") || strings.HasSuffix(flag, "key") || strings.Contains(value, "@")
+	isLogin := strings.Contains(value, "@") || (strings.HasSuffix(flag, "user") && strings.Contains(value, ":"))
+	return isLogin || strings.HasSuffix(flag, "password") || strings.HasSuffix(flag, "key")
 }

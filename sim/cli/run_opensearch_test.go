@@ -26,6 +26,26 @@ func TestWhatARealOpenSearchNeedsIsNamed(t *testing.T) {
 	require.Contains(t, errs, "no jar for opensearch, lucene-core")
 }
 
+// The jars are empty and the JDK's tools are no programs, so OpenSearch cannot start.
+func TestOpenSearchThatCannotStartIsAnErrorInReportsForCI(t *testing.T) {
+	dir := t.TempDir()
+	emptyZip := "PK\x05\x06" + strings.Repeat("\x00", 18)
+	require.NoError(t, os.Mkdir(filepath.Join(dir, "bin"), 0o777))
+	writeFiles(t, dir, map[string]string{
+		"opensearch-3.9.0.jar": emptyZip, "lucene-core-1.jar": "", "log4j-core-1.jar": "", "transport-netty4-1.jar": "",
+		"release": `JAVA_VERSION="21"`, "bin/javac": "", "bin/java": "",
+		"a.yaml": "steps: [{at: 1s, search: s}]",
+	})
+	t.Setenv("JAVA_HOME", dir)
+
+	for format, want := range map[string]string{"junit": "<error ", "github": "::error "} {
+		code, out, errs := command("run", filepath.Join(dir, "a.yaml"), "--opensearch", dir, "--format", format)
+		require.Equal(t, exitInconclusive, code, errs)
+		require.Equal(t, 1, strings.Count(out, want), out)
+		require.Contains(t, out, "a.yaml on OpenSearch")
+	}
+}
+
 func TestUnplayableFilesOfADirectoryAreNamedAsNotRun(t *testing.T) {
 	dir := t.TempDir()
 	plain, limited := filepath.Join(dir, "plain.yaml"), filepath.Join(dir, "limited.yaml")
