@@ -18,12 +18,18 @@ import (
 
 // resumeStored decides which nodes to start when --data-dir already holds a cluster. By default, all
 // stored nodes start. If --scenario has already put its nodes in o.Places, they must match the stored
-// nodes.
-func resumeStored(given *pflag.FlagSet, o *live.Options) error {
+// nodes. A stored cluster keeps its settings, so --setting gets a note.
+func resumeStored(notes io.Writer, given *pflag.FlagSet, o *live.Options) error {
 	stored, err := live.StoredPlaces(o.DataDir)
-	switch {
-	case err != nil || len(stored) == 0:
+	if err != nil || len(stored) == 0 {
 		return err
+	}
+	if given.Changed("setting") {
+		safetext.Printf(notes, "note: --setting is ignored, because the cluster in %s keeps its stored settings; to change one, use PUT _cluster/settings",
+			o.DataDir)
+	}
+
+	switch {
 	case o.Places != nil:
 		if describePlaces(stored) != describePlaces(o.Places) {
 			return usageError{fmt.Errorf("--data-dir %s holds a cluster of %s, but the scenario has %s: use another directory, or omit --scenario",
