@@ -197,6 +197,7 @@ func (z *fuzzer) save(ctx context.Context, task campaign.Task, test Test, r *res
 	task.Out = z.Out
 	task.Path = filepath.Join(task.Out, test.Name)
 	r.File = task.Path
+	removeHistory(task.Out, r)
 	err := writeFileWithDirs(task.Path, test.Text)
 	if err != nil {
 		return fuzzed{task, r, fmt.Errorf("--out %s: want a writable directory: %w", task.Out, err)}
