@@ -37,3 +37,20 @@ func TestSecondDocumentOfUsersGetsAWarning(t *testing.T) {
 	require.Len(t, users, 1)
 	require.Regexp(t, "^warning: --users users.yaml: .* from line 3 on cannot log in", warnings.String())
 }
+
+func TestUsersWithAColonInANameAreToldToQuoteIt(t *testing.T) {
+	const hash = `hash: "$2b$04$0YjFbkfv1MCzOD6SEJUOfOmsB5YLq2hGut7hLUKKxUD/WhBJ57pzK"`
+	for _, row := range []struct{ text, name, user, role string }{
+		{"ines: {" + hash + ", roles: [team:search]}", "team:search", "ines", "team:search"},
+		{"{svc:api: {" + hash + ", roles: [reader]}}", "svc:api", "svc:api", "reader"},
+	} {
+		quoted := `"` + row.name + `"`
+		_, _, err := decodeUsers(strings.NewReader(row.text))
+		require.ErrorContains(t, err, "quote it, as in "+quoted)
+		require.NotContains(t, err.Error(), "unmarshal")
+
+		users, _, err := decodeUsers(strings.NewReader(strings.Replace(row.text, row.name, quoted, 1)))
+		require.NoError(t, err)
+		require.Equal(t, []string{row.role}, users[row.user].Roles)
+	}
+}

@@ -212,3 +212,57 @@ func TestOnlyMisalignedKeysAreBlamedOnIndentation(t *testing.T) {
 	}
 	parse(t, "about: A text that\n  wraps.\nload: {a: {burst: 1}}")
 }
+
+func TestFollowingTheAdviceForAKeyBelowBracesFixesTheFile(t *testing.T) {
+	const inside = "move it inside the braces"
+	for _, row := range []struct{ name, text, advice, followed string }{
+		{
+			"a key of the cluster", "cluster: {nodes: 3}\n  failure_detection: opensearch\nseed: 1",
+			`"failure_detection" belongs to the { } on line 1, ` + inside, "cluster: {nodes: 3, failure_detection: opensearch}\nseed: 1",
+		},
+		{
+			"that key after it was lined up", "cluster: {nodes: 3}\nfailure_detection: opensearch\nseed: 1",
+			"move it inside the { } of cluster", "cluster: {nodes: 3, failure_detection: opensearch}\nseed: 1",
+		},
+		{
+			"a key of a group", "groups:\n  g: {node_limit: 1} # low\n\n    by: role",
+			`"by" belongs to the { } on line 2, ` + inside, "groups:\n  g: {node_limit: 1, by: role} # low",
+		},
+		{
+			"a key between two steps", "steps:\n  - {at: 1s, search: a}\n    expect: 200\n  - {at: 2s, search: b}",
+			`"expect" belongs to the { } on line 2, ` + inside, "steps:\n  - {at: 1s, search: a, expect: 200}\n  - {at: 2s, search: b}",
+		},
+		{
+			"braces on two lines", "steps:\r\n- {at: 1s,\r\n   search: a}\r\n  expect: 200",
+			`"expect" belongs to the { } on line 2, ` + inside, "steps:\r\n- {at: 1s,\r\n   search: a, expect: 200}",
+		},
+		{
+			"a key with a block", "cluster: {nodes: 3}\n  indices:\n    a: {shards: 1}",
+			`"indices" belongs to the { } on line 1, remove those braces, and write one key per line`,
+			"cluster:\n  nodes: 3\n  indices:\n    a: {shards: 1}",
+		},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			_, err := scenario.Parse("f.yaml", []byte(row.text))
+			require.ErrorContains(t, err, row.advice)
+			parse(t, row.followed)
+		})
+	}
+}
+
+func TestShiftedLinesNearBracesKeepTheirPlace(t *testing.T) {
+	for _, row := range []struct {
+		text, want    string
+		mayBeInBraces bool
+	}{
+		{"cluster: {nodes: 3}\n  steps:\n    - {search: a}", `2:3: wrong indentation: key "steps" starts in column 3, but key "cluster" on line 1`, true},
+		{"cluster: {nodes: 3}\nseed: 1\n  profile: x", `3:3: wrong indentation: key "profile"`, false},
+		{"groups:\n  g: {node_limit: 1}\n steps: []", `3:2: wrong indentation: key "steps"`, false},
+		{"steps:\n  - {search: a}\n  expect: []", `3:3: wrong indentation: key "expect"`, false},
+		{"steps:\n  - {search: a}\n   - search: b", "3:4: wrong indentation: this list item", false},
+	} {
+		_, err := scenario.Parse("f.yaml", []byte(row.text))
+		require.ErrorContains(t, err, "f.yaml:"+row.want)
+		require.Equal(t, row.mayBeInBraces, strings.Contains(err.Error(), "braces"), row.text)
+	}
+}
