@@ -16,6 +16,28 @@ func TestPatternSurvivesAShell(t *testing.T) {
 	require.Equal(t, `^TestA$/^it's_\(1\+\$x\)$`, string(out))
 }
 
+func TestPatternSelectsEveryTestIfGoTestDoesNotKnowTheName(t *testing.T) {
+	for _, name := range []string{"admits only one", "admits", "Testing", "TestLimit admits one", "GET /_search", "Test-1", ""} {
+		require.Equal(t, ".", gotest.Pattern(name), name)
+	}
+	for name, want := range map[string]string{
+		"Test": "'^Test$'", "TestSuite/TestMethod": "'^TestSuite$/^TestMethod$'", "Test_é": "'^Test_é$'",
+		"FuzzA/seed#0": "'^FuzzA$/^seed#0$'", "ExampleRun_lag": "'^ExampleRun_lag$'",
+	} {
+		require.Equal(t, want, gotest.Pattern(name))
+	}
+}
+
+func TestGinkgoSpecThatIsNamedLikeAGoTestIsNotSelectedByName(t *testing.T) {
+	flags := flag.CommandLine
+	t.Cleanup(func() { flag.CommandLine = flags })
+	flag.CommandLine = flag.NewFlagSet("", flag.ContinueOnError)
+	flag.String("ginkgo.focus", "", "")
+
+	require.Equal(t, ".", gotest.Pattern("TestLimit"))
+	require.Equal(t, "'^"+t.Name()+"$/^a$'", gotest.Pattern(t.Name()+"/a"))
+}
+
 func TestPackageIsTheOneUnderTest(t *testing.T) {
 	require.Equal(t, "github.com/wlmsim/wlmsim/sim/internal/gotest", gotest.Package())
 }
