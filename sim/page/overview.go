@@ -13,11 +13,12 @@ import (
 // overview has the sentences and figures that head a page, as page.js, list.js, profiles.js and size.js read them.
 // Its counts cover all results, even if the page has room for only some of them.
 type overview struct {
-	Title     string               `json:"title"` // the headline of the list
-	SeedRows  []seedRow            `json:"seed_rows,omitempty"`
-	Profiles  profileTables        `json:"profiles"`
-	Headlines headlines            `json:"headlines"`
-	Sizes     map[int]*sizeFigures `json:"sizes"`
+	Title         string               `json:"title"` // the headline of the list
+	AboutProfiles string               `json:"about_profiles,omitempty"`
+	SeedRows      []seedRow            `json:"seed_rows,omitempty"`
+	Profiles      profileTables        `json:"profiles"`
+	Headlines     headlines            `json:"headlines"`
+	Sizes         map[int]*sizeFigures `json:"sizes"`
 }
 
 func newOverview(results, listed []*result.Result, places map[*result.Result]int) (overview, error) {
@@ -29,7 +30,7 @@ func newOverview(results, listed []*result.Result, places map[*result.Result]int
 	if err != nil {
 		return overview{}, err
 	}
-	return overview{listTitle(results), seedRows(results, places), profiles, heads, sizesOf(listed)}, nil
+	return overview{listTitle(results), describeProfiles(results), seedRows(results, places), profiles, heads, sizesOf(listed)}, nil
 }
 
 // listTitle counts the verdicts, and then the known bugs. It does not count a result that is inconclusive only

@@ -106,6 +106,25 @@ func TestProfileGetsATickOnlyIfTheInvariantHeld(t *testing.T) {
 	}
 }
 
+func TestBugRowIsLeftOutOnlyIfItRepeatsAnEarlierRowBesideANewOne(t *testing.T) {
+	const other = "another bug"
+	stated := map[string]bool{}
+	rowsOf := func(submitted, reviewed check.Result) []profileRow {
+		return bugRows([]*result.Result{runWith("submitted", 0, submitted), runWith("reviewed", 0, reviewed)}, stated)
+	}
+	fixed := rejectionKept(check.Passed)
+
+	first := rowsOf(rejectionKept(check.ExpectedFailure, swallowed), fixed)
+	require.Len(t, first, 1)
+	require.Equal(t, first, rowsOf(rejectionKept(check.ExpectedFailure, swallowed), fixed), "a file's only bug stays")
+
+	both := rejectionKept(check.ExpectedFailure, swallowed, other)
+	rows := rowsOf(both, fixed)
+	require.Len(t, rows, 1)
+	require.Contains(t, rows[0].Label, other)
+	require.Len(t, rowsOf(both, both), 2, "the other profile has another result here")
+}
+
 func TestProfileTablesBeginWithTheWorstFileAndSeed(t *testing.T) {
 	var results []*result.Result
 	for file := range maxProfileTables + 2 {

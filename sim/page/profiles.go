@@ -11,6 +11,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/internal/triage"
 	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/wlm"
 )
 
 // These bounds keep the tables that compare profiles short, so that a reader need not scroll far to the list of
@@ -22,6 +23,24 @@ const (
 	maxStepsAmong    = 6  // steps in each table otherwise
 	maxPrelude       = 2  // equal steps that a shortened table shows before its first difference
 )
+
+// describeProfiles says what the profiles "submitted" and "reviewed" are, if any of the results has them. A reader who
+// has only the page would otherwise take "reviewed: not reproduced" for a review that failed to reproduce a bug.
+func describeProfiles(results []*result.Result) string {
+	has := func(profile string) bool {
+		return slices.ContainsFunc(results, func(r *result.Result) bool { return r.Profile == profile })
+	}
+	var sentences []string
+	subject := "the pull request that adds throttling to OpenSearch"
+	if has(wlm.ProfileSubmitted) {
+		sentences = append(sentences, fmt.Sprintf("Profile %q imitates %s, before code review.", wlm.ProfileSubmitted, subject))
+		subject = "that pull request"
+	}
+	if has(wlm.ProfileReviewed) {
+		sentences = append(sentences, fmt.Sprintf("Profile %q imitates %s, with the review's bug fixes.", wlm.ProfileReviewed, subject))
+	}
+	return strings.Join(sentences, " ")
+}
 
 // profileTables shows the files that ran under several profiles, as profiles.js reads them.
 type profileTables struct {
@@ -160,8 +179,8 @@ func interestIn(runs []*result.Result) interest {
 	return nothingDiffers
 }
 
-// table returns the table for a set. stated has the known bugs that earlier tables have shown, and table adds this
-// set's bugs to it. alone is true if the page has no other set.
+// table returns the table for a set. stated has the rows of known bugs that earlier tables have shown, and table adds
+// this set's rows to it. alone is true if the page has no other set.
 func (s profileSet) table(places map[*result.Result]int, stated map[string]bool, alone bool) profileTable {
 	first := s.runs[0]
 	details := slices.Clone(first.Compared)
@@ -182,11 +201,14 @@ func (s profileSet) table(places map[*result.Result]int, stated map[string]bool,
 	return t
 }
 
-// bugRows returns a row for each known bug that any of the runs has reproduced. stated has the bugs that earlier
-// tables have shown. Their rows come last, since this file is more likely to be about a different bug.
+// bugRows returns a row for each known bug that any of the runs has reproduced. stated has the rows that earlier
+// tables have shown. If the runs have a new row, bugRows leaves out those that would only repeat an earlier one, with
+// the same result under each profile. A reader would count such a row as another bug.
 func bugRows(runs []*result.Result, stated map[string]bool) []profileRow {
 	var all result.Result
+	var profiles []string
 	for _, r := range runs {
+		profiles = append(profiles, r.Profile)
 		all.Checks = append(all.Checks, r.Checks...)
 	}
 	var fresh, repeated []profileRow
@@ -195,14 +217,18 @@ func bugRows(runs []*result.Result, stated map[string]bool) []profileRow {
 		for _, r := range runs {
 			row.Cells = append(row.Cells, bugCell(bug, r))
 		}
-		if stated[bug.Why] {
+		key := fmt.Sprint(bug.Why, profiles, row)
+		if stated[key] {
 			repeated = append(repeated, row)
 		} else {
 			fresh = append(fresh, row)
 		}
-		stated[bug.Why] = true
+		stated[key] = true
 	}
-	return append(fresh, repeated...)
+	if fresh == nil {
+		return repeated
+	}
+	return fresh
 }
 
 // bugCell says whether a run has reproduced a bug. The cell has a check mark only if the invariants that would

@@ -27,7 +27,9 @@ for (const policy of [jenkins, "sandbox; default-src 'none'", "default-src 'self
 }
 
 test('a reproduced bug is named', async () => {
-  const { title, rows } = await open('bug');
+  const { title, rows, text } = await open('bug');
+  assert.match(text, /Profile "submitted" imitates the pull request/);
+  assert.doesNotMatch(text, /reviewed/);
   assert.match(title, /reproduced a known bug/);
   assert.match(rows[0], /^Passed, and reproduced 2 known bugs .*another user or role/);
 });
@@ -35,6 +37,7 @@ test('a reproduced bug is named', async () => {
 test('the answer of size is not called passed', async () => {
   const { rows, text } = await open('size');
   assert.match(rows[0], /^Answer\b.*node_limit\D+3/);
+  assert.match(rows[0], /^PUT \/?_wlm\/workload_group/m);
   assert.doesNotMatch(text, /passed/i);
 });
 
