@@ -19,7 +19,12 @@ var notGenerated []string
 func TestEachThrottlingSettingIsGeneratedOrListed(t *testing.T) {
 	var texts strings.Builder
 	for seed := range uint64(40) {
-		texts.Write(fuzz.Generate(seed, nil).Text)
+		for line := range strings.Lines(string(fuzz.Generate(seed, nil).Text)) {
+			// Read only the lines that set a group's limits. A load can have a key of the same name, such as burst.
+			if strings.Contains(line, "_limit:") {
+				texts.WriteString(line)
+			}
+		}
 	}
 	var settings []string
 	for _, key := range throttlekey.All() {
