@@ -120,13 +120,13 @@ func TestUnknownFieldOfStoredGroupIsAWarning(t *testing.T) {
 	apply("update_group", `{"shape":1,"name":"g","resiliency_mode":"enforced"}`)
 
 	require.NoError(t, cluster.EncodeState(&stored, m.state.Load()))
-	edited := strings.Replace(stored.String(), `"_id"`, `"throttling":{"burst":1,"node_limit":3},"_id"`, 1)
+	edited := strings.Replace(stored.String(), `"_id"`, `"throttling":{"smell":1,"node_limit":3},"_id"`, 1)
 	require.NoError(t, m.Restore(io.NopCloser(strings.NewReader(edited))))
 
 	g := m.state.Load().GroupNamed("g")
 	require.Equal(t, cluster.Enforced, g.ResiliencyMode)
 	require.EqualValues(t, 3, *g.Throttling.NodeLimit)
-	require.Regexp(t, `(?s)WARN.*group=g field=colour.*group=g field=shape.*group=g field=burst`, log.String())
+	require.Regexp(t, `(?s)WARN.*group=g field=colour.*group=g field=shape.*group=g field=smell`, log.String())
 
 	apply("delete_group", `{"name":"g","unless":"busy"}`)
 	require.ErrorContains(t, m.err, `unknown field "unless"`, "other commands stay strict")
