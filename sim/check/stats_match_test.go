@@ -31,7 +31,8 @@ func TestStatsMatchComparesEveryCounter(t *testing.T) {
 		set := check.NewSet(wlm.Switches{}, scenario.StatsMatch)
 		set.Witness("m1", 1)
 		r := set.Finish(facts(countersOf(0, 0, 0, stats)))[0]
-		require.Equal(t, check.Failed, r.Verdict, "%s of an idle node is 7: %s", counter, r.Message)
+		require.Equal(t, check.Failed, r.Verdict,
+			"%s of an idle node is 7, so give it a range in rangeOf in stats_match.go that excludes this: %s", counter, r.Message)
 		require.Contains(t, r.Message, counter+" is 7, want 0")
 	}
 }

@@ -45,5 +45,5 @@ func TestTheCatalogIsComplete(t *testing.T) {
 	for _, item := range scenario.Catalog() {
 		got = append(got, item.Name)
 	}
-	require.ElementsMatch(t, want, got)
+	require.ElementsMatch(t, want, got, "give each action one entry in catalog.go")
 }

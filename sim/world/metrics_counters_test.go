@@ -13,8 +13,7 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// A counter that is declared but never incremented is 0 everywhere. If a new one needs other
-// traffic than this, add a step.
+// A counter that is declared but never incremented is 0 everywhere.
 func TestEachCounterRisesInARun(t *testing.T) {
 	r := requirePassed(t, `
 cluster:
@@ -46,7 +45,8 @@ steps:
 		values[counter.Name] = counter.Value
 	}
 	for _, counter := range groupstats.Of(wlm.GroupStats{}) {
-		require.NotZero(t, values[counter.Name], "nothing raised %s", counter.Name)
+		require.NotZero(t, values[counter.Name],
+			"nothing raised %s: raise it in package wlm, or add a step to this test if it needs other traffic", counter.Name)
 	}
 }
 

@@ -133,7 +133,7 @@ func TestInvariantsWithNothingToCheckAreIdle(t *testing.T) {
 	maps.DeleteFunc(all, func(_ string, v check.Verdict) bool { return v == idle })
 	require.Equal(t, map[string]check.Verdict{
 		"versions_forward": check.Passed, "states_equal": check.Passed, "settles": check.Passed, "no_panic": check.Passed, "states_immutable": check.Passed,
-	}, all)
+	}, all, "list an invariant here if it has something to check in every run; otherwise, set exercised only where it has")
 
 	r, _ = verdicts(t, "cluster: {managers: 1, data: 1}\nbreaks: {'3.10': [rejection_kept]}")
 	require.Equal(t, check.Failed, r.Verdict)

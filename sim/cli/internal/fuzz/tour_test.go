@@ -127,7 +127,8 @@ func TestEachFaultMeetsEachRequestInAny300Seeds(t *testing.T) {
 			for fault := range faults {
 				for request := range requests {
 					if lastMet[[2]string{fault, request}] < from {
-						t.Fatalf("no tour of the %d seeds from %d sends %q during %q", window, from, request, fault)
+						t.Fatalf("no tour of the %d seeds from %d sends %q during %q: add it to requestKinds or faultKinds, or raise tourFaults",
+							window, from, request, fault)
 					}
 				}
 			}
