@@ -12,6 +12,7 @@ import (
 	"github.com/wlmsim/wlmsim/coordinator/rest"
 	"github.com/wlmsim/wlmsim/sim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/internal/player"
+	"github.com/wlmsim/wlmsim/sim/internal/witness"
 )
 
 // socketClients carries the clients' requests of a live run over HTTP.
@@ -40,6 +41,7 @@ type exchange struct {
 	// receipt is where the node's side notes which version a write has produced. It is nil unless
 	// the request is a write of a scenario step.
 	receipt *player.Receipt
+	resent  func(error)   // This tells the sender that the node has sent its write again; see [witness.OnResend].
 	arrive  func()        // The handler calls this when the request has reached the node.
 	handled chan struct{} // handled is closed when the handler has returned.
 }
@@ -91,7 +93,7 @@ func (c *socketClients) handle(inc *incarnation, w http.ResponseWriter, r *http.
 		r = r.WithContext(player.WithReceipt(r.Context(), x.receipt))
 	}
 	x.arrive()
-	inc.node.ServeHTTP(w, r)
+	inc.node.ServeHTTP(w, r.WithContext(witness.OnResend(r.Context(), x.resent)))
 }
 
 // send sends a request to the node. It returns when the client has its response or has given up,
@@ -108,6 +110,7 @@ func (n socketNode) send(ctx context.Context, message load.Message) load.Reply {
 		transport: c.transport,
 		recorded:  player.Recorded(ctx),
 		receipt:   player.ReceiptOf(ctx),
+		resent:    func(earlier error) { witness.Resent(ctx, earlier) },
 		arrive:    n.arrive,
 		handled:   make(chan struct{}),
 	}

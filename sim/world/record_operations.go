@@ -22,7 +22,7 @@ type loggedOperation struct {
 	check.Operation
 	version uint64 // A successful write produced this version of the cluster state. Otherwise it is 0.
 	// receipt tells at the end of the run whether a write of unknown outcome was committed. It is nil unless a
-	// step has sent the write.
+	// step has sent the write, or the write is the earlier copy of one that was sent again.
 	receipt *player.Receipt
 }
 

@@ -28,9 +28,14 @@ type event struct {
 	// applied is the node's cluster state after an acknowledged update. It is set only if the update ended before
 	// the first search or fault; see [journal.advanceInitialState].
 	applied *cluster.State
+	resent  bool // whether the node sent the update again, because the leader's process had ended
 
 	fault *fault // nil unless it is a fault
 }
+
+// isInvalidUpdate reports whether an update was invalid, and so has changed nothing. An update that was sent again
+// never counts as invalid, because its first copy may have taken effect: a deletion then gets 404.
+func (e *event) isInvalidUpdate() bool { return isInvalid(e.response.Status) && !e.resent }
 
 // fault is an injected fault, with what the replay needs to know about the cluster just before that fault.
 type fault struct {
