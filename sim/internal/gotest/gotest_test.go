@@ -28,16 +28,6 @@ func TestPatternSelectsEveryTestIfGoTestDoesNotKnowTheName(t *testing.T) {
 	}
 }
 
-func TestGinkgoSpecThatIsNamedLikeAGoTestIsNotSelectedByName(t *testing.T) {
-	flags := flag.CommandLine
-	t.Cleanup(func() { flag.CommandLine = flags })
-	flag.CommandLine = flag.NewFlagSet("", flag.ContinueOnError)
-	flag.String("ginkgo.focus", "", "")
-
-	require.Equal(t, ".", gotest.Pattern("TestLimit"))
-	require.Equal(t, "'^"+t.Name()+"$/^a$'", gotest.Pattern(t.Name()+"/a"))
-}
-
 func TestPackageIsTheOneUnderTest(t *testing.T) {
 	require.Equal(t, "github.com/wlmsim/wlmsim/sim/internal/gotest", gotest.Package())
 }

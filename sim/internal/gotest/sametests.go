@@ -8,14 +8,17 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 )
 
 // CheckSameTests returns an error unless the binary at the path rebuilt has all the tests, benchmarks, fuzz
 // targets and examples of the running test binary. Two builds can differ for many reasons that a binary does not
 // record, such as an overlay, the environment of the first build, or a change of the source.
 func CheckSameTests(rebuilt string) error {
-	want, err := ownTests()
+	own, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	want, err := testsIn(own)
 	if err != nil {
 		return err
 	}
@@ -23,21 +26,12 @@ func CheckSameTests(rebuilt string) error {
 	if err != nil {
 		return err
 	}
-	missing := slices.DeleteFunc(slices.Clone(want), func(name string) bool { return slices.Contains(got, name) })
+	missing := slices.DeleteFunc(want, func(name string) bool { return slices.Contains(got, name) })
 	if len(missing) > 0 {
 		return fmt.Errorf("the new binary would lack %s", strings.Join(missing, ", "))
 	}
 	return nil
 }
-
-// ownTests returns the names of the test functions in the running binary. It reads that file only once.
-var ownTests = sync.OnceValues(func() ([]string, error) {
-	own, err := os.Executable()
-	if err != nil {
-		return nil, err
-	}
-	return testsIn(own)
-})
 
 // testName matches the name of a function that go test calls, in a package or in its external tests.
 var testName = regexp.MustCompile(`^(?:_test)?\.((?:Test|Benchmark|Fuzz|Example)(?:[^\p{Ll}.][^.]*)?)$`)
