@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"sync/atomic"
 
@@ -36,7 +37,7 @@ func (w *watchedOutput) Write(text []byte) (int, error) {
 // report prints the error of command c to standard error. Under --format junit or github, it also writes the error
 // to standard output in that format.
 func (r errorReporter) report(c *cobra.Command, err error) {
-	logins := loginsIn(r.args, c.Flags())
+	logins := loginsIn(r.args, c)
 	printable := func(text string) string { return harmless(logins.Replace(text)) }
 
 	// Drop the suffix ": context canceled". The error of an interrupt wraps context.Canceled only to select the
@@ -45,6 +46,9 @@ func (r errorReporter) report(c *cobra.Command, err error) {
 	fmt.Fprintln(fitted(r.err), "wlmsim:", printable(text))
 
 	format, _ := c.Flags().GetString("format") // A command without this flag has no report for CI.
+	if f := c.Flags().Lookup("format"); f != nil && !f.Changed {
+		format = os.Getenv("WLMSIM_FORMAT") // An error in the arguments comes before the variables are read.
+	}
 	if r.out.used.Load() {
 		// The command's own report already has its verdict, or says that it was interrupted. A later error, as in
 		// writing --out, can still become an annotation. Nothing may follow an XML document, though.
