@@ -34,3 +34,9 @@ func TestIgnoredSettingGetsANote(t *testing.T) {
 		})
 	}
 }
+
+func TestNodeSaysThatOnlyANewClusterUsesSetting(t *testing.T) {
+	// The node prints the note, and then stops because it has no cluster to join.
+	_, _, log := command("node", "--name", "m1", "--data-dir", t.TempDir(), "--setting", "wlm.workload_group.mode=enabled")
+	require.Contains(t, log, "note: --setting is ignored")
+}
