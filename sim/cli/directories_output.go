@@ -2,9 +2,11 @@ package cli
 
 import (
 	"bytes"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/wlmsim/wlmsim/sim/campaign"
 	"github.com/wlmsim/wlmsim/sim/internal/outfile"
@@ -19,6 +21,8 @@ import (
 // only on evidence, and is the user's once it has been edited, renamed or moved.
 type earlierOutput struct {
 	out string // this command's --out, or ""
+	// outIsInput is true if --out is also the only argument. A glob such as * passes it along with others.
+	outIsInput bool
 }
 
 // isCopy reports whether path is the copy of a scenario in the folder of a run.
@@ -26,13 +30,13 @@ func (o earlierOutput) isCopy(path string) bool {
 	if filepath.Base(path) != campaign.ScenarioFile || !isRegular(path) {
 		return false
 	}
-	if untouched, known := outfile.Copy(path).Untouched(); known {
+	if untouched, wasListed := outfile.Copy(path).Untouched(); wasListed {
 		return untouched
 	}
 	// Releases up to 0.16.0 did not list their files. Such a copy counts if its folder still has the name that its
-	// result gives it, and is still in a directory of --out.
+	// result gives it, and is still in a directory of --out, unless it has evidently been edited.
 	return slices.ContainsFunc(outputDirsOf(path), func(dir string) bool { return o.isOut(dir) || hasReportPage(dir) }) &&
-		isNamedAfterResult(filepath.Dir(path))
+		isNamedAfterResult(filepath.Dir(path)) && !isNewerThanResult(path)
 }
 
 // isShrunk reports whether path is a file of --shrink that is still where it was written.
@@ -40,7 +44,7 @@ func (o earlierOutput) isShrunk(path string) bool {
 	if !isRegular(path) {
 		return false
 	}
-	if untouched, known := outfile.Shrunk(path).Untouched(); known {
+	if untouched, wasListed := outfile.Shrunk(path).Untouched(); wasListed {
 		return untouched
 	}
 	// Releases up to 0.16.0 did not list their files. Such a file counts if it has the very text that --shrink
@@ -61,12 +65,12 @@ func (o earlierOutput) isShrunk(path string) bool {
 	return slices.ContainsFunc(spellings, func(spelling string) bool { return bytes.Equal(text, small.Text(spelling)) })
 }
 
-// chooseSkipped sets skipped on those of root's files that a command leaves out. These are all copies, and the shrunk
-// files in the command's own --out. A shrunk file elsewhere may be kept there as a test.
+// chooseSkipped sets skipped on those files of a directory that a command leaves out. These are all copies, and the
+// shrunk files in the command's own --out. A shrunk file elsewhere may be kept there as a test.
 //
-// If root has nothing but output, the user means that output, as in `wlmsim run report`. Then only an --out below
-// root is left out, and onlyOutput is true.
-func (o earlierOutput) chooseSkipped(root string, files []scenarioFile) (onlyOutput bool) {
+// If the directory has nothing but output, the user means that output, as in `wlmsim run report`. Then only the
+// command's own --out is left out, unless that is the only argument, and onlyOutput is true.
+func (o earlierOutput) chooseSkipped(files []scenarioFile) (onlyOutput bool) {
 	onlyOutput = !slices.ContainsFunc(files, func(f scenarioFile) bool { return !f.copied && !o.isShrunk(f.path) })
 	for i := range files {
 		f := &files[i]
@@ -75,7 +79,7 @@ func (o earlierOutput) chooseSkipped(root string, files []scenarioFile) (onlyOut
 			inOwnOut = slices.ContainsFunc(outputDirsOf(f.path), o.isOut)
 		}
 		if onlyOutput {
-			f.skipped = inOwnOut && !o.isOut(root)
+			f.skipped = inOwnOut && !o.outIsInput
 		} else {
 			f.skipped = f.copied || (inOwnOut && o.isShrunk(f.path))
 		}
@@ -112,4 +116,13 @@ func isNamedAfterResult(folder string) bool {
 	former := *results[0]
 	former.Profile = "upstream"
 	return slices.Contains([]string{campaign.Folder("", results[0]), campaign.Folder("", &former)}, filepath.Base(folder))
+}
+
+// isNewerThanResult reports whether the copy at path has been saved again since its run's result was. A run writes
+// both within moments, and so does a tool that copies the folder.
+func isNewerThanResult(path string) bool {
+	const moments = 5 * time.Second
+	copied, copyErr := os.Stat(path)
+	result, resultErr := os.Stat(filepath.Join(filepath.Dir(path), campaign.ResultFile))
+	return copyErr == nil && resultErr == nil && copied.ModTime().Sub(result.ModTime()) > moments
 }
