@@ -26,7 +26,7 @@ func (q *Question) Runs() int {
 	}
 	runs := candidates * q.sample.runs
 	if len(q.goals) > 0 {
-		for _, v := range variants(q, func(first string) string { return first }) {
+		for _, v := range variants(q, q.goals.any(goal.protectsVictim), func(first string) string { return first }) {
 			runs += (candidates - 1) * cmp.Or(v.runs, (q.sample.runs+1)/2)
 		}
 	}

@@ -1,0 +1,163 @@
+package size_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/survey"
+)
+
+// generateTraffic returns half a minute of single searches and bursts on up to six nodes. The clients choose their
+// nodes in one of several ways, for which no single placement of the unknown searches is the worst.
+func generateTraffic(random *rand.Rand) (all []realSearch) {
+	const length = 30_000
+	nodes, users, largestBurst := pick(random, 2, 3, 6), pick(random, 1, 1, 4), pick(random, 1, 4, 12)
+	routing := pick(random, "random", "by burst", "by user", "by time", "skewed")
+	for len(all) < 400 {
+		start, user, ofBurst := random.IntN(length), random.IntN(users), random.IntN(nodes)
+		for i := range 1 + random.IntN(largestBurst) {
+			node := map[string]int{
+				"random": random.IntN(nodes), "by burst": ofBurst, "by user": user % nodes,
+				"by time": start * nodes / length, "skewed": pick(random, 0, 0, 0, random.IntN(nodes)),
+			}[routing]
+			// Starts are even and durations are odd, so the network's latency cannot decide an overlap.
+			s := realSearch{start: 2 * (start/2 + i), took: 101 + 2*random.IntN(400), index: "logs"}
+			s.user, s.node = fmt.Sprint("u", user), fmt.Sprint("n", node)
+			all = append(all, s)
+		}
+	}
+	sortByStart(all)
+	return all
+}
+
+// logNaming returns a CSV log of the searches, which has the node of only those for which isNamed returns true.
+func logNaming(searches []realSearch, isNamed func(i int) bool) string {
+	var log strings.Builder
+	log.WriteString("start_time,user,index,duration_ms,node\n")
+	for i, s := range searches {
+		if !isNamed(i) {
+			s.node = ""
+		}
+		fmt.Fprintf(&log, "%s,%s,%s,%d,%s\n", stamp(s.start, millis), s.user, s.index, s.took, s.node)
+	}
+	return log.String()
+}
+
+func TestLimitIsEnoughWhateverShareOfALogNamesItsNodes(t *testing.T) {
+	forGeneratedCases(t, 2, 20, func(t *testing.T, random *rand.Rand, _ claimCounts) {
+		truth := generateTraffic(random)
+		needed := smallestLimit(truth, 2)
+		onOneNode := smallestLimit(changed(truth, func(s *realSearch) { s.node = "" }), 2)
+
+		// A search is named if its rank is below the share. Either chance decides, or the log of some nodes lacks the field.
+		ranks, byNode := random.Perm(len(truth)), random.IntN(3) == 0
+		if byNode {
+			for i, s := range truth {
+				ranks[i] = (number(t, s.node[1:])*len(truth) + ranks[i]) / 6
+			}
+		}
+		// Only a simulation can check a goal on served searches, whereas a count checks one on throttled searches too.
+		o := goal(pick(random, "logs.throttled < 2%", "logs.served > 98%"))
+
+		limits := map[int]int{}
+		for _, percent := range []int{0, 1, 10, 30, 49, 51, 70, 94, 96, 99, 100} {
+			log := logNaming(truth, func(i int) bool { return 100*ranks[i] < percent*len(truth) })
+			limit := number(t, answer(t, importWith(t, log, nil), o).Sizing.Recommended[0])
+			require.Less(t, throttledPercent(truth, limit), 2.0, "limit %d with %d%% named", limit, percent)
+			require.LessOrEqual(t, limit, onOneNode, "with %d%% named", percent)
+			limits[percent] = limit
+		}
+		t.Logf("%s needs %d, and gets %v", o.Goals[0], needed, limits)
+		require.Equal(t, onOneNode, limits[0])
+		require.Equal(t, needed, limits[100])
+		for _, near := range [][2]int{{0, 1}, {49, 51}, {94, 96}, {99, 100}} {
+			require.InDelta(t, limits[near[0]], limits[near[1]], 1, "from %d%% to %d%% named", near[0], near[1])
+		}
+	})
+}
+
+// The goal is met while the searches of "logs" leave a thread free. A naive count tells whether they do.
+func TestProtectingLimitIsLowEnoughWhateverShareOfALogNamesItsNodes(t *testing.T) {
+	const coordinators, workers = 6, 13
+	forGeneratedCases(t, 1, 6, func(t *testing.T, random *rand.Rand, _ claimCounts) {
+		var truth []realSearch
+		for i := range 600 {
+			s := realSearch{start: 2 * random.IntN(5000), took: 601, user: "etl", index: "logs", node: fmt.Sprint("n", random.IntN(coordinators))}
+			if i%4 == 0 {
+				s.took, s.index = 3, "web"
+			}
+			truth = append(truth, s)
+		}
+		sortByStart(truth)
+
+		// During the import, the cluster's counters show only one or two of the coordinators.
+		seen, inUse := &survey.Cluster{Indices: []survey.Index{{Name: "logs", Shards: 1}, {Name: "web", Shards: 1}}}, pick(random, 1, 2)
+		seen.Nodes = []survey.Node{{Name: "data", Data: true, Processors: 8, Workers: workers, Queue: 1000}}
+		for i := range coordinators {
+			seen.Nodes = append(seen.Nodes, survey.Node{Name: fmt.Sprint("n", i)})
+			if i < inUse {
+				seen.Nodes[1+i].Share = 1 / float64(inUse)
+			}
+		}
+
+		for _, named := range []int{0, 1, 2, 4, coordinators} {
+			log := logNaming(truth, func(i int) bool { return number(t, truth[i].node[1:]) < named })
+			s := answer(t, importWith(t, log, seen), goal("web.p95 < 20ms")).Sizing
+			limit := number(t, s.Recommended[0])
+			require.Less(t, percentFindingNoThread(truth, limit, workers), 5.0, "limit %d with %d nodes named", limit, named)
+			require.Greater(t, percentFindingNoThread(truth, limit+1, workers), 5.0, "limit %d with %d nodes named", limit+1, named)
+		}
+	})
+}
+
+// percentFindingNoThread counts how many searches of index "web" start while those of "logs" use all threads.
+func percentFindingNoThread(searches []realSearch, limit, workers int) float64 {
+	open, sent, blocked := permits{}, 0.0, 0.0
+	for _, s := range searches {
+		if s.index == "logs" {
+			open.acquire(s, limit)
+			continue
+		}
+		running := 0
+		for _, ends := range open {
+			for _, end := range ends {
+				if end > s.start {
+					running++
+				}
+			}
+		}
+		sent++
+		if running >= workers {
+			blocked++
+		}
+	}
+	return 100 * blocked / sent
+}
+
+// Six instances of an application each send two searches at once.
+func TestFilesWithoutNodesGetTheWorstCase(t *testing.T) {
+	for node, want := range map[string]string{"": "12", "127.0.0.1:9200": "2"} {
+		var paths []string
+		for pod := range 6 {
+			var searches []realSearch
+			for i := range 6 {
+				searches = append(searches, realSearch{start: i/2*5000 + i + 7*pod, took: 700 + pod, user: "app", index: "logs", node: node})
+			}
+			paths = append(paths, writeFile(t, logNaming(searches, func(int) bool { return true })))
+		}
+		requests, err := survey.ReadLogs(paths, survey.LogOptions{})
+		require.NoError(t, err)
+		require.Equal(t, []string{want}, answer(t, writeImport(t, requests, nil), goal(fewThrottled)).Sizing.Recommended, node)
+	}
+}
+
+// A search that counts on every node must still need only one shared permit.
+func TestUnknownNodesDoNotMultiplySharedPermits(t *testing.T) {
+	log := dashboardLog(func(i int) string { return map[int]string{0: "n0", 9: "n1", 18: "n2"}[i] })
+	o := goal(fewThrottled, "groups.logs.node_limit=1", "groups.logs.shared_limit=6,7,8,9,30")
+	require.Equal(t, []string{"1", "8"}, answer(t, importWith(t, log, nil), o).Sizing.Recommended)
+}
