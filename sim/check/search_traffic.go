@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/wlmsim/wlmsim/cluster/wire"
 	"github.com/wlmsim/wlmsim/coordinator"
@@ -67,7 +69,11 @@ func (t *searchTraffic) inspect(s *modelSearch, to string, message any) {
 		t.inspectRemote(s, to, *m)
 	case wlm.SharedRequest:
 		parts := strings.SplitN(m.Bucket, ":", 3) // The key is "group:attribute:principal".
-		t.scan(s, to, inBucketKey, reflect.ValueOf(parts[len(parts)-1]))
+		name := parts[len(parts)-1]
+		if unquoted, err := strconv.Unquote(name); err == nil && !utf8.ValidString(unquoted) {
+			name = unquoted // A name that is not UTF-8 travels quoted.
+		}
+		t.scan(s, to, inBucketKey, reflect.ValueOf(name))
 		m.Bucket, m.Permit, m.Node, m.Search = "", "", "", ""
 		t.scan(s, to, "a request for a shared permit", reflect.ValueOf(m))
 	}
