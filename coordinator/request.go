@@ -74,7 +74,8 @@ type Request struct {
 
 	// Scroll, if positive, is the keep-alive of a scroll. Without ScrollID, the search opens a new
 	// scroll. With ScrollID, it returns the next page of that scroll, whose keep-alive Scroll can extend
-	// but not shorten. Of the fields above, only ID, OpaqueID, GroupHeader and AllowPartial then apply.
+	// but not shorten. Of the fields above, only ID, OpaqueID, GroupHeader, SlowestShard and AllowPartial
+	// then apply.
 	Scroll   time.Duration
 	ScrollID string
 	// PointID selects a point in time to search instead of Index. KeepAlive, if positive, renews the
