@@ -66,3 +66,28 @@ func TestNewClusterDefaultReachesAGroupThatHasSearched(t *testing.T) {
 		require.Equal(t, slow.ServiceTime, page.Took, "the next page of a scroll is not cancelled")
 	})
 }
+
+func TestOnlyTheClustersIntervalOfZeroCancelsAtOnce(t *testing.T) {
+	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
+		w.groupWith("plain", nil)
+		w.groupWith("never", map[string]string{"search.cancel_after_time_interval": "-1"})
+		w.groupWith("zero", map[string]string{"search.cancel_after_time_interval": "0", "search.default_search_timeout": "0"})
+		slowIn := func(group string) coordinator.Request {
+			r := searchIn("slow", group)
+			r.ServiceTime = time.Second
+			return r
+		}
+
+		w.set(cluster.SettingSearchTimeout, "0")
+		for _, zero := range []string{"0", "0s", "0ms"} {
+			w.set(cluster.SettingCancelAfter, zero)
+			require.ErrorContains(t, w.search(t.Context(), slowIn("plain")).err, "Cancellation timeout of 0s is expired")
+		}
+		for _, group := range []string{"never", "zero"} {
+			require.Equal(t, time.Second, requireCompleted(t, w.search(t.Context(), slowIn(group))).Took, group)
+		}
+
+		w.set(cluster.SettingCancelAfter, "-1")
+		require.Equal(t, time.Second, requireCompleted(t, w.search(t.Context(), slowIn("plain"))).Took)
+	})
+}
