@@ -10,6 +10,25 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
+func TestHugeIntervalIsVeryLong(t *testing.T) {
+	longest := time.Duration(1 << 62).Truncate(time.Millisecond)
+	for value, want := range map[string]time.Duration{
+		"1500":                1500 * time.Millisecond,
+		"9223372036855":       longest, // This is the lowest value that overflows.
+		"18446744073710":      longest, // This would overflow to less than a millisecond.
+		"9223372036854775807": longest,
+	} {
+		set := map[string]*string{cluster.SettingRuleRefresh: &value, cluster.SettingEnforcementInterval: &value}
+		change := cluster.SettingsChange{Persistent: set}
+		require.NoError(t, change.Validate(false))
+		stored, err := cluster.Apply(cluster.Empty(), &cluster.PutSettings{SettingsChange: change})
+		require.NoError(t, err)
+		require.Equal(t, want, stored.RuleRefresh(), value)
+		require.Equal(t, want, stored.EnforcementInterval(), value)
+		require.Equal(t, value, stored.Settings().Get(cluster.SettingRuleRefresh))
+	}
+}
+
 func TestInvalidSettingsHaveOpenSearchsErrors(t *testing.T) {
 	rows := []struct{ key, value, message string }{
 		{"wlm.workload_group.mod", "enabled", "persistent setting [wlm.workload_group.mod], not recognized"},
