@@ -1,6 +1,7 @@
 package world_test
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -15,5 +16,17 @@ func TestTimelineNamesTheSidesOfALinkOnce(t *testing.T) {
 			r := run(t, "cluster: {managers: 1, data: 1}\nsteps: [{at: 1s, link: [m1, d1], "+row.fault+", for: 100ms}]")
 			require.Regexp(t, row.want, changesOf(r)[0])
 		})
+	}
+}
+
+func TestLatencyMayExceedADay(t *testing.T) {
+	for _, latency := range []string{"25h", "8760h"} {
+		for _, text := range []string{
+			"cluster: {managers: 1, data: 2}\nsteps: [{at: 500ms, link: [d1, rest], latency: %s, for: 1s}]",
+			"cluster: {nodes: 1}\nremotes: {far: {latency: %s, cluster: {nodes: 1}}}\nsteps: [{at: 1s, search: a}]",
+			"cluster: {nodes: 1}\nremotes: {far: {cluster: {nodes: 1, latency: %s}}}\nsteps: [{at: 1s, search: a}]",
+		} {
+			holds(t, run(t, fmt.Sprintf(text, latency)))
+		}
 	}
 }
