@@ -34,6 +34,23 @@ func (d *DataNode) Pending() []Pending {
 	return all
 }
 
+// BusyUntil returns when the last of the running tasks of the search pool is due to end. If none is running, it
+// returns when a task last ended, or the zero time. Queued tasks do not count.
+func (d *DataNode) BusyUntil() time.Time {
+	p := &d.pool
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	until := p.lastFreed
+	for _, j := range p.unfinished {
+		for i := range j.searches {
+			if s := &j.searches[i]; s.state == running && s.endsAt.After(until) {
+				until = s.endsAt
+			}
+		}
+	}
+	return until
+}
+
 // jobSet is a set of jobs. Each job knows its position, so adding and removing one takes neither a
 // lookup nor an allocation.
 type jobSet []*job

@@ -13,7 +13,7 @@ import (
 )
 
 // drainBound returns how long a request may take after the last fault has ended. A request that takes longer
-// counts as hung.
+// counts as hung, unless shards are still at work; see [world.WatchShards].
 //
 // The bound is a sum of three times. The first is [SettleBound]. The second is the time that a node needs for a
 // full search queue plus the shard searches of the largest request, if each takes as long as the scenario's
