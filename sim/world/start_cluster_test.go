@@ -74,6 +74,61 @@ func TestClusterThatIsTooSlowToFormSaysWhy(t *testing.T) {
 	require.NotContains(t, err.Error(), "likely cause", "the cluster has formed")
 }
 
+// "50m" is a slip for 50ms. The wait must not grow with such a latency, or days would be simulated before the error.
+func TestClusterThatCannotFormSoonNamesTheKey(t *testing.T) {
+	testenv.Slow(t)
+	const soon = `not ready within 2m[\d.]+s of starting.*\n`
+	for _, c := range []struct{ cluster, key, bad, want, advised string }{
+		{"managers: 3", "latency", "50m", soon + `.*up to 50m0s, nodes cannot join\nlower the cluster's latency to 150ms$`, "150ms"},
+		{"managers: 1", "latency", "50m", soon + `.*\nlower the cluster's latency to 1s$`, "1s"},
+		{"failure_detection: opensearch", "latency", "50m", soon + `.*\nlower the cluster's latency to 2s$`, "2s"},
+		{"managers: 3", "latency", "50s", `lower the cluster's latency to 150ms$`, "150ms"},
+		{"managers: 1", "loss", "0.99", `with a loss of 0.99, nodes cannot join\nlower the cluster's loss to 0.1$`, "0.1"},
+		{"managers: 1", "delays", "{applier.notify: 5m}", `the cluster's delays .*\nlower it to less than 2m1\ds`, "{applier.notify: 2m}"},
+	} {
+		t.Run(c.cluster+", "+c.key+": "+c.bad, func(t *testing.T) {
+			start := func(value string) error {
+				text := fmt.Sprintf("cluster: {data: 1, %s, %s: %s}\nsteps: [{at: 1s, search: a}]", c.cluster, c.key, value)
+				f, err := scenario.Parse("test.yaml", []byte(text))
+				require.NoError(t, err)
+				_, err = world.Run(f, world.Options{})
+				return err
+			}
+			err := start(c.bad)
+			require.Error(t, err)
+			require.Regexp(t, c.want, err.Error())
+			require.NoError(t, start(c.advised))
+		})
+	}
+}
+
+func TestClusterThatCanFormGetsTheTimeThatItNeeds(t *testing.T) {
+	testenv.Slow(t)
+	for _, text := range []string{
+		"cluster: {failure_detection: opensearch, latency: 3s}",
+		"cluster: {nodes: 1, latency: 5m}",
+		"cluster: {nodes: 1}\nremotes: {far: {latency: 2h, cluster: {nodes: 1}}}",
+	} {
+		t.Run(text, func(t *testing.T) {
+			holds(t, run(t, text+"\nsteps: [{at: 1s, search: a}]"))
+		})
+	}
+}
+
+// Such a cluster forms by luck, which can take twenty minutes.
+func TestWaitForAClusterGrowsWithALatencyOfSeconds(t *testing.T) {
+	testenv.Slow(t)
+	f, err := scenario.Parse("test.yaml", []byte("cluster: {managers: 1, data: 1, latency: 0s..15s}\nsteps: [{at: 1s, search: a}]"))
+	require.NoError(t, err)
+	for seed := range uint64(20) {
+		if _, err = world.Run(f, world.Options{Seed: &seed}); err == nil {
+			return
+		}
+		require.NotContains(t, err.Error(), "within 2m")
+	}
+	require.Fail(t, "the cluster formed with no seed", err)
+}
+
 // At this latency every leader loses its lease sooner or later, but only about one in a hundred
 // before the first step. If all nodes are declared together, half do.
 func TestSlowClusterUsuallyForms(t *testing.T) {
