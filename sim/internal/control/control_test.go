@@ -36,6 +36,7 @@ type fakeNode struct {
 	leaderless  bool
 	silentUntil time.Time // it sends no report before then
 	voters      map[string]bool
+	owners      []string // the nodes that can own the shared bucket of group g; without them, g does not exist
 	searches    control.Searches
 	latency     control.Histogram
 }
@@ -58,7 +59,11 @@ func (n *fakeNode) start(links livenet.Links) (*control.Instance, error) {
 		if n.leaderless {
 			leader = ""
 		}
-		return &control.Report{Ready: !n.starting, Leader: leader, Voters: n.voters, Served: n.searches.Served, Partial: n.searches.Partial, Rejected: n.searches.Rejected, Latency: maps.Clone(n.latency)}, nil
+		report := &control.Report{Ready: !n.starting, Leader: leader, Voters: n.voters, Served: n.searches.Served, Partial: n.searches.Partial, Rejected: n.searches.Rejected, Latency: maps.Clone(n.latency)}
+		if n.owners != nil {
+			report.Owners, report.Groups = n.owners, []control.Group{{ID: "id", Name: "g", SharedLimit: 1}}
+		}
+		return report, nil
 	}
 	return &control.Instance{Addresses: []string{n.name}, Call: call, Failed: n.failed, Kill: func() {}, Close: func() error { return nil }}, nil
 }
@@ -191,6 +196,47 @@ func TestCommandsThatMissTheirPurposeFail(t *testing.T) {
 		f.nodes[2].starting = true
 		fails("start", "m3", "still starting after 30s")
 		fails("start", "m3", "still starting after 30s")
+	})
+}
+
+// set changes what the node reports from now on.
+func (n *fakeNode) set(change func(*fakeNode)) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	change(n)
+}
+
+func TestStartOfAnOwnerFailsIfItsBucketHasMoved(t *testing.T) {
+	withCluster(t, func(t *testing.T, f fixture) {
+		owner := control.Request{Node: "owner of g"}
+		f.nodes[0].set(func(n *fakeNode) { n.owners = []string{"m2"} })
+		require.Equal(t, "node m2 is already running", f.do("start", owner).Warning)
+
+		f.do("kill", owner)
+		f.nodes[0].set(func(n *fakeNode) { n.owners = []string{"m3"} })
+		_, err := f.Do(t.Context(), "start", owner)
+		require.ErrorAs(t, err, new(control.IncompleteError))
+		require.EqualError(t, err, "node m3 is already running; down: m2")
+		require.Equal(t, "node m3 is already running; down: m2", f.do("start", control.Request{Node: "m3"}).Warning)
+	})
+}
+
+// The bucket moves while its former owner starts, and another node never becomes ready.
+func TestStartOfAnOwnerWaitsForThatNodeAlone(t *testing.T) {
+	withCluster(t, func(t *testing.T, f fixture) {
+		owner := control.Request{Node: "owner of g"}
+		f.nodes[0].set(func(n *fakeNode) { n.owners = []string{"m2"} })
+		f.do("kill", owner)
+		for _, node := range f.nodes[1:] {
+			node.set(func(n *fakeNode) { n.starting = true })
+		}
+		time.AfterFunc(time.Second, func() { f.nodes[0].set(func(n *fakeNode) { n.owners = []string{"m1"} }) })
+		time.AfterFunc(3*time.Second, func() { f.nodes[1].set(func(n *fakeNode) { n.starting = false }) })
+
+		s := f.do("start", owner)
+		require.Equal(t, control.Running, s.Node("m2").State)
+		require.Equal(t, control.Starting, s.Node("m3").State)
+		require.Empty(t, s.ID)
 	})
 }
 
