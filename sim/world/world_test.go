@@ -44,3 +44,19 @@ expect:
   - stats.d2.DEFAULT_WORKLOAD_GROUP.total_throttled == 0
 `))
 }
+
+func TestNodeLimitOfNoneAlsoRemovesAnOmittedSharedLimit(t *testing.T) {
+	for update, status := range map[string]string{
+		"node_limit: none":                  "200",
+		"node_limit: none, shared_limit: 1": "429",
+		"shared_limit: none":                "429",
+	} {
+		holds(t, run(t, `
+cluster: {nodes: 1}
+groups: {g: {node_limit: 1, shared_limit: 1}}
+steps:
+  - {at: 1s, put_group: g, `+update+`, expect: 200}
+  - {at: 2s, search: a, group: g, takes: 3s, expect: 200}
+  - {at: 3s, search: b, group: g, expect: `+status+`}`))
+	}
+}
