@@ -35,8 +35,6 @@ func (l *Log) observeLocked(e *history.Event) {
 			s.status = e.Status
 			s.step.answered = append(s.step.answered, s)
 		}
-	case history.WriteResent:
-		l.resends[stepName{e.Search, e.Detail}]++
 	case history.NodeCrashed, history.NodeStopped:
 		l.endNodeFaultsLocked(e.Node)
 		l.lags.end(e.Node, "went down", l.nowLocked(), len(l.steps))

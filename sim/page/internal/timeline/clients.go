@@ -48,8 +48,6 @@ type Client struct {
 	bucketMate *principalName
 	rejection  int // the index of the event in which the search was over its limit
 
-	resends int // how often the node has sent an update or deletion again
-
 	owner     string   // the other node to which the search has sent a request for a shared permit
 	toldNodes []string // the nodes to which the search's shard requests have carried its user or role name
 	activity  activity // the client's state after the last event that has been put into a row
@@ -201,7 +199,7 @@ func (cs *clients) find(e *history.Event, permit *nodestate.Permit) *Client {
 			c.nested, c.principal, c.User = true, parent.principal, parent.User
 			return c
 		}
-	case history.WriteBegin, history.WriteResent, history.WriteEnd:
+	case history.WriteBegin, history.WriteEnd:
 		return cs.findRequest(e)
 	case probe.ClusterProposed:
 		return nil // Here, e.Search is the ID of a write, and not the name of a search.
@@ -242,9 +240,6 @@ func (cs *clients) findRequest(e *history.Event) *Client {
 		return c
 	case len(open) == 0:
 		return nil
-	case e.Kind == history.WriteResent:
-		open[0].resends++
-		return open[0]
 	}
 	cs.requests[key] = open[1:]
 	return open[0]
