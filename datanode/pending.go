@@ -35,7 +35,7 @@ func (d *DataNode) Pending() []Pending {
 }
 
 // BusyUntil returns when the last of the running tasks of the search pool is due to end. If none is running, it
-// returns when a task last ended, or the zero time. Queued tasks do not count.
+// returns when a task last ended or was cancelled, or the zero time. Queued tasks do not count.
 func (d *DataNode) BusyUntil() time.Time {
 	p := &d.pool
 	p.mu.Lock()

@@ -32,6 +32,9 @@ groups: {g: {settings: {search.max_concurrent_shard_requests: 1}}}
 steps: [{at: 1s, search: a, group: g, expect: 200}]`, 600},
 		{"one item after another", largePool + `shards: 1}}}
 steps: [{at: 1s, search: a, searches: 200, max_concurrent: 1, expect: 200}]`, 600},
+		{"each retry visits its shards one by one", largePool + `shards: 200}}}
+groups: {g: {settings: {search.max_concurrent_shard_requests: 1}}}
+load: {l: {group: g, burst: 1, retry: {attempts: 15, timeout: 590s, wait: 1ms}}}`, 15 * 590},
 		{"a search that a step awaits", largePool + `shards: 1000}}}
 groups: {g: {settings: {search.max_concurrent_shard_requests: 1}}}
 steps: [{at: 1s, search: a, group: g, expect: 200}, {after: a, search: b, takes: 0s, expect: 200}]`, 3000},
@@ -67,6 +70,10 @@ load: {l: {burst: 2, takes: 10ms, ` + retry + `}}`},
 		{"another client's retries time out", `cluster: {nodes: 1, queue: 10, delays: {coordinator.merge: 600h}}
 steps: [{at: 1s, search: stuck}]
 load: {l: {burst: 1, takes: 2s, ` + retry + `}}`},
+		{"another client's retries need few shards", `
+cluster: {nodes: 1, processors: 64, queue: 200, indices: {logs: {shards: 200}, small: {shards: 1}}, delays: {coordinator.merge: 600h}}
+steps: [{at: 1s, search: stuck, index: logs}]
+load: {l: {index: small, burst: 1, takes: 2s, ` + retry + `}}`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := run(t, c.text)
