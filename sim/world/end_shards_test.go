@@ -70,6 +70,8 @@ load: {l: {burst: 2, takes: 10ms, ` + retry + `}}`},
 		{"another client's retries time out", `cluster: {nodes: 1, queue: 10, delays: {coordinator.merge: 600h}}
 steps: [{at: 1s, search: stuck}]
 load: {l: {burst: 1, takes: 2s, ` + retry + `}}`},
+		{"a step creates a slow index", `cluster: {nodes: 1, delays: {coordinator.merge: 600h}}
+steps: [{at: 1s, create_index: slow, takes: 2m}, {at: 2s, search: stuck, index: slow}]`},
 		{"another client's retries need few shards", `
 cluster: {nodes: 1, processors: 64, queue: 200, indices: {logs: {shards: 200}, small: {shards: 1}}, delays: {coordinator.merge: 600h}}
 steps: [{at: 1s, search: stuck, index: logs}]
@@ -82,4 +84,13 @@ load: {l: {index: small, burst: 1, takes: 2s, ` + retry + `}}`},
 			require.Less(t, r.SimulatedSeconds, 600.0)
 		})
 	}
+}
+
+func TestHangAfterASlowSearchFailsAtTheLimit(t *testing.T) {
+	testenv.Slow(t)
+	r := run(t, `
+cluster: {nodes: 1, queue: 1, indices: {logs: {shards: 1}}, delays: {coordinator.merge: 600h}}
+steps: [{at: 1s, search: stuck, takes: 70s}]`)
+	require.Contains(t, settlesOf(r).Message, "within the bound of 48m55")
+	require.Less(t, r.SimulatedSeconds, 3000.0, "the run waits a minute before it lifts the faults, and then the bound")
 }
