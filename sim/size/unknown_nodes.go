@@ -41,9 +41,11 @@ func (q *Question) countOnEveryNode(f *scenario.File) {
 // The scenario sends a search without a node to the nodes that the log names, or to those that the cluster's
 // counters showed during the import. The log may be from a time when other nodes were in use too.
 func (q *Question) maySpreadMore(l scenario.Load) bool {
-	// If the counters showed a single coordinator, the import has recorded no distortion.
-	followsCounters := len(l.Via.Weights) > 0 && q.sawCluster()
-	isGuess := l.Via.Word == scenario.ViaTrace || followsCounters || q.assumesNodes(l) && q.hasDistortion(scenario.LogNodes)
+	// The import writes the counters' shares as weights, or as "data" if the data nodes had equal shares. If the
+	// counters showed a single coordinator, it has recorded no distortion.
+	followsCounters := q.sawCluster() && (len(l.Via.Weights) > 0 || l.Via.Word == scenario.ViaData)
+	lacksAllNodes := q.assumesNodes(l) && q.hasDistortion(scenario.LogNodes)
+	isGuess := l.Via.Word == scenario.ViaTrace || followsCounters || lacksAllNodes
 	return isGuess && l.Via.Nodes == nil && q.lacksNodes(l) && len(q.coordinatorsOf(q.file.Filled(), q.count)) > 1
 }
 

@@ -2,7 +2,9 @@ package size_test
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -80,30 +82,48 @@ func TestLimitIsEnoughWhateverShareOfALogNamesItsNodes(t *testing.T) {
 	})
 }
 
+// protectingCoordinators and protectingWorkers describe the cluster of [generateContention].
+const protectingCoordinators, protectingWorkers = 6, 13
+
+// generateContention returns slow searches of index "logs" that take all threads from those of index "web", and
+// their cluster. Its counters show only the first inUse coordinators, or only the data node if inUse is 0.
+func generateContention(random *rand.Rand, inUse int) (truth []realSearch, seen *survey.Cluster) {
+	for i := range 600 {
+		s := realSearch{start: 2 * random.IntN(5000), took: 601, user: "etl", index: "logs"}
+		s.node = fmt.Sprint("n", random.IntN(protectingCoordinators))
+		if i%4 == 0 {
+			s.took, s.index = 3, "web"
+		}
+		truth = append(truth, s)
+	}
+	sortByStart(truth)
+
+	seen = &survey.Cluster{Indices: []survey.Index{{Name: "logs", Shards: 1}, {Name: "web", Shards: 1}}}
+	seen.Nodes = []survey.Node{{Name: "data", Data: true, Processors: 8, Workers: protectingWorkers, Queue: 1000}}
+	if inUse == 0 {
+		seen.Nodes[0].Share = 1
+	}
+	for i := range protectingCoordinators {
+		seen.Nodes = append(seen.Nodes, survey.Node{Name: fmt.Sprint("n", i)})
+		if i < inUse {
+			seen.Nodes[1+i].Share = 1 / float64(inUse)
+		}
+	}
+	return truth, seen
+}
+
+func TestProtectingLimitIsLowEnoughIfTheCountersShowOnlyTheDataNode(t *testing.T) {
+	truth, seen := generateContention(rand.New(rand.NewPCG(1, 1)), 0)
+	path := importWith(t, logNaming(truth, func(int) bool { return false }), seen)
+	s := answer(t, path, goal("web.p95 < 20ms")).Sizing
+	require.Less(t, percentFindingNoThread(truth, number(t, s.Recommended[0]), protectingWorkers), 5.0, s.Recommended)
+}
+
 // The goal is met while the searches of "logs" leave a thread free. A naive count tells whether they do.
 func TestProtectingLimitIsLowEnoughWhateverShareOfALogNamesItsNodes(t *testing.T) {
-	const coordinators, workers = 6, 13
+	const coordinators, workers = protectingCoordinators, protectingWorkers
 	forGeneratedCases(t, 1, 6, func(t *testing.T, random *rand.Rand, _ claimCounts) {
-		var truth []realSearch
-		for i := range 600 {
-			s := realSearch{start: 2 * random.IntN(5000), took: 601, user: "etl", index: "logs", node: fmt.Sprint("n", random.IntN(coordinators))}
-			if i%4 == 0 {
-				s.took, s.index = 3, "web"
-			}
-			truth = append(truth, s)
-		}
-		sortByStart(truth)
-
-		// During the import, the cluster's counters show only one or two of the coordinators.
-		seen, inUse := &survey.Cluster{Indices: []survey.Index{{Name: "logs", Shards: 1}, {Name: "web", Shards: 1}}}, pick(random, 1, 2)
-		seen.Nodes = []survey.Node{{Name: "data", Data: true, Processors: 8, Workers: workers, Queue: 1000}}
-		for i := range coordinators {
-			seen.Nodes = append(seen.Nodes, survey.Node{Name: fmt.Sprint("n", i)})
-			if i < inUse {
-				seen.Nodes[1+i].Share = 1 / float64(inUse)
-			}
-		}
-
+		truth, seen := generateContention(random, pick(random, 1, 2))
 		for _, named := range []int{0, 1, 2, 4, coordinators} {
 			log := logNaming(truth, func(i int) bool { return number(t, truth[i].node[1:]) < named })
 			s := answer(t, importWith(t, log, seen), goal("web.p95 < 20ms")).Sizing
@@ -160,4 +180,61 @@ func TestUnknownNodesDoNotMultiplySharedPermits(t *testing.T) {
 	log := dashboardLog(func(i int) string { return map[int]string{0: "n0", 9: "n1", 18: "n2"}[i] })
 	o := goal(fewThrottled, "groups.logs.node_limit=1", "groups.logs.shared_limit=6,7,8,9,30")
 	require.Equal(t, []string{"1", "8"}, answer(t, importWith(t, log, nil), o).Sizing.Recommended)
+}
+
+// A burst of ten searches goes to node n2, but the log names the node of only five.
+func TestUnknownNodesGetTheWorstCaseUnderASharedLimit(t *testing.T) {
+	var truth []realSearch
+	for burst := range 30 {
+		for i := range 12 {
+			s := realSearch{start: 2000*burst + 7 + 2*i, took: 501, user: "app", index: "logs", node: "n2"}
+			if i >= 10 {
+				s.start, s.took, s.node = s.start+1000, 101, fmt.Sprint("n", i-10)
+			}
+			truth = append(truth, s)
+		}
+	}
+	path := importWith(t, logNaming(truth, func(i int) bool { return i%12 < 5 || i%12 >= 10 }), nil)
+	for _, text := range []string{fewThrottled, "logs.served > 98%"} {
+		o := goal(text, "groups.logs.shared_limit=2")
+		require.Equal(t, []string{"8"}, answer(t, path, o).Sizing.Recommended, text)
+	}
+}
+
+// Six proxies each forward to the node on their own machine. The log of one lacks the upstream.
+func TestLoopbackFilesKeepTheirNodesBesideAFileWithoutNodes(t *testing.T) {
+	var paths []string
+	for proxy := range 6 {
+		var searches []realSearch
+		for i := range 6 {
+			s := realSearch{start: i/2*5000 + i + 7*proxy, took: 700 + proxy, user: "app", index: "logs", node: "127.0.0.1:9200"}
+			searches = append(searches, s)
+		}
+		paths = append(paths, writeFile(t, logNaming(searches, func(int) bool { return proxy > 0 })))
+	}
+	requests, err := survey.ReadLogs(paths, survey.LogOptions{})
+	require.NoError(t, err)
+	require.Contains(t, reportOf(requests.Replay(nil, "trace.csv")), "the coordinator of each search (5 nodes)")
+	require.Equal(t, []string{"4"}, answer(t, writeImport(t, requests, nil), goal(fewThrottled)).Sizing.Recommended)
+}
+
+func TestSlowLogsThatNameTheirNodesGetTheLimitOfANaiveCount(t *testing.T) {
+	forGeneratedCases(t, 2, 10, func(t *testing.T, random *rand.Rand, _ claimCounts) {
+		truth := generateTraffic(random)
+		var all []attempt
+		byNode := map[string][]attempt{}
+		for _, s := range truth {
+			all = append(all, attempt{realSearch: s})
+			byNode[s.node] = append(byNode[s.node], attempt{realSearch: s})
+		}
+		text := func(some []attempt) string { return strings.Join(slowLog(random, some, 0).lines, "\n") + "\n" }
+		var files []string
+		for _, node := range slices.Sorted(maps.Keys(byNode)) {
+			files = append(files, text(byNode[node]))
+		}
+
+		want := []string{fmt.Sprint(smallestLimit(truth, 2))}
+		require.Equal(t, want, answer(t, importFiles(t, text(all)), goal(fewThrottled)).Sizing.Recommended, "one file")
+		require.Equal(t, want, answer(t, importFiles(t, files...), goal(fewThrottled)).Sizing.Recommended, "a file per node")
+	})
 }
