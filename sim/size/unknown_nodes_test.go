@@ -119,6 +119,29 @@ func TestProtectingLimitIsLowEnoughIfTheCountersShowOnlyTheDataNode(t *testing.T
 	require.Less(t, percentFindingNoThread(truth, number(t, s.Recommended[0]), protectingWorkers), 5.0, s.Recommended)
 }
 
+// An even spread needs a low limit to protect "web". But that limit throttles more if the searches use fewer nodes.
+func TestAnswerSaysIfAProtectingLimitMissesAGoalOnThrottlingInAnotherCase(t *testing.T) {
+	truth, seen := generateContention(rand.New(rand.NewPCG(1, 1)), 2)
+	path := importWith(t, logNaming(truth, func(int) bool { return false }), seen)
+	for bound, misses := range map[string]bool{"75%": true, "99%": false} {
+		o := goal("web.p95 < 20ms")
+		o.Goals = append(o.Goals, "logs.throttled < "+bound)
+		text := strings.Join(answer(t, path, o).Sizing.Answer, " ")
+		require.Equal(t, misses, strings.Contains(text, "It may not meet your goals"), text)
+		require.Equal(t, misses, strings.Contains(text, "it throttles too many searches for the goals"), text)
+	}
+}
+
+func TestTableDoesNotPresentTheUnsafeLimitAsNeeded(t *testing.T) {
+	truth, seen := generateContention(rand.New(rand.NewPCG(1, 1)), 1)
+	path := importWith(t, logNaming(truth, func(int) bool { return false }), seen)
+	s := answer(t, path, goal("web.p95 < 20ms", "groups.logs.node_limit=6,8")).Sizing
+	require.Equal(t, []string{"2"}, s.Recommended)
+	text := strings.Join(s.Answer, " ")
+	require.Contains(t, text, "node_limit 8 does not allow for the worst case")
+	require.NotContains(t, text, "Only the listed limits were tried")
+}
+
 // The goal is met while the searches of "logs" leave a thread free. A naive count tells whether they do.
 func TestProtectingLimitIsLowEnoughWhateverShareOfALogNamesItsNodes(t *testing.T) {
 	const coordinators, workers = protectingCoordinators, protectingWorkers
