@@ -140,6 +140,9 @@ func TestTableDoesNotPresentTheUnsafeLimitAsNeeded(t *testing.T) {
 	text := strings.Join(s.Answer, " ")
 	require.Contains(t, text, "node_limit 8 does not allow for the worst case")
 	require.NotContains(t, text, "Only the listed limits were tried")
+
+	listed := answer(t, path, goal("web.p95 < 20ms", "groups.logs.node_limit=2,8")).Sizing
+	require.Contains(t, strings.Join(listed.Answer, " "), "Only the listed limits were tried")
 }
 
 // The goal is met while the searches of "logs" leave a thread free. A naive count tells whether they do.
