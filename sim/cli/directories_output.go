@@ -21,8 +21,8 @@ import (
 // only on evidence, and is the user's once it has been edited, renamed or moved.
 type earlierOutput struct {
 	out string // this command's --out, or ""
-	// outIsInput is true if --out is also the only argument. A glob such as * passes it along with others.
-	outIsInput bool
+	// outIsOnlyArgument is false if a glob such as * has passed --out along with other arguments.
+	outIsOnlyArgument bool
 }
 
 // isCopy reports whether path is the copy of a scenario in the folder of a run.
@@ -79,7 +79,7 @@ func (o earlierOutput) chooseSkipped(files []scenarioFile) (onlyOutput bool) {
 			inOwnOut = slices.ContainsFunc(outputDirsOf(f.path), o.isOut)
 		}
 		if onlyOutput {
-			f.skipped = inOwnOut && !o.outIsInput
+			f.skipped = inOwnOut && !o.outIsOnlyArgument
 		} else {
 			f.skipped = f.copied || (inOwnOut && o.isShrunk(f.path))
 		}
