@@ -8,8 +8,6 @@ type Pending struct {
 	Queued  bool   // Queued reports that one of the request's shard searches waits for a worker.
 	Slowed  bool   // Slowed reports that a running shard search would have ended by now without a [Slowdown].
 	Workers int    // Workers is the number of workers that the request's shard searches occupy.
-
-	Since time.Time // Since is when a request for shard searches arrived. It is zero for other tasks.
 }
 
 // Pending returns the requests that are in the search pool, in no particular order.
@@ -20,7 +18,7 @@ func (d *DataNode) Pending() []Pending {
 	defer p.mu.Unlock()
 	all := make([]Pending, len(p.unfinished))
 	for i, j := range p.unfinished {
-		all[i].Search, all[i].Since = j.search.name, j.began
+		all[i].Search = j.search.name
 		for k := range j.searches {
 			if j.searches[k].state == running {
 				all[i].Workers++

@@ -30,6 +30,10 @@ expect: [load.l.served == 1]`, 600},
 		{"one shard after another", largePool + `shards: 200}}}
 groups: {g: {settings: {search.max_concurrent_shard_requests: 1}}}
 steps: [{at: 1s, search: a, group: g, expect: 200}]`, 600},
+		{"one shard after another, beside retries", largePool + `shards: 200}}}
+groups: {g: {node_limit: 1, settings: {search.max_concurrent_shard_requests: 1}}}
+steps: [{at: 1s, search: a, group: g, expect: 200}]
+load: {l: {group: g, from: 2s, burst: 1, takes: 0s, retry: {attempts: 2000, wait: 1s}}}`, 600},
 		{"one item after another", largePool + `shards: 1}}}
 steps: [{at: 1s, search: a, searches: 200, max_concurrent: 1, expect: 200}]`, 600},
 		{"each retry visits its shards one by one", largePool + `shards: 200}}}
