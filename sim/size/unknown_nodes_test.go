@@ -264,3 +264,19 @@ func TestSlowLogsThatNameTheirNodesGetTheLimitOfANaiveCount(t *testing.T) {
 		require.Equal(t, want, answer(t, importFiles(t, files...), goal(fewThrottled)).Sizing.Recommended, "a file per node")
 	})
 }
+
+// Each of three proxies forwards two searches at once to the node on its own machine.
+func TestProxiesToLocalhostCountAsOneCoordinatorEach(t *testing.T) {
+	const line = `10.1.1.1 - app [04/Mar/2026:10:00:%02d +0000] "POST /logs/_search HTTP/1.1" 200 12 "-" "c" ` +
+		`rt=0.70%d msec=17726184%02d.8%d%d %s="localhost:9200"` + "\n"
+	for _, label := range []string{"ua", "upstream_addr"} {
+		logs := make([]string, 3)
+		for proxy := range logs {
+			for i := range 6 {
+				second := i / 2 * 5
+				logs[proxy] += fmt.Sprintf(line, second, proxy, second, proxy, i, label)
+			}
+		}
+		require.Equal(t, []string{"2"}, answer(t, importFiles(t, logs...), goal(fewThrottled)).Sizing.Recommended, label)
+	}
+}
