@@ -55,9 +55,11 @@ func (e *explanation) giveUpWarnings() (all sentences) {
 		t := trials[first]
 		s := result.Together(t.limited.Runs(g.name))
 		circumstances := slices.Concat([]string{e.q.axes.describe(t.limited.Values)}, t.assumptions)
+		writtenSubject := goalForm.FindStringSubmatch(g.text)[1]
 		all.add("Warning: with %s, the clients give up on %s of the searches in %s while they retry. "+
-			"Those do not count as throttled, so use a goal on served instead.",
-			joinWords(circumstances, "and"), result.Percent(s.Share(s.GaveUp)), g.description)
+			"Those do not count as throttled, so use a goal on served instead, such as --goal %s",
+			joinWords(circumstances, "and"), result.Percent(s.Share(s.GaveUp)), g.description,
+			result.Quoted(writtenSubject+".served > 98%"))
 	}
 	return all
 }

@@ -48,10 +48,13 @@ func (e *explanation) nextStep(hasRequests bool) string {
 
 // restsOnUncertainImport reports whether the recommended limit is uncertain because the import lacks something that
 // wlmsim import --poll would show. Having to assume a single busy user does not count, since polls show no users
-// either.
+// either. Nor do some searches without a node, since the rest of such a log is more exact than polls.
 func (e *explanation) restsOnUncertainImport() bool {
 	assumptions := len(e.offer.assumptions)
 	if e.offer.singleUserLoads != nil {
+		assumptions--
+	}
+	if slices.Contains(e.offer.assumptions, everyNodeAssumption) {
 		assumptions--
 	}
 	return e.q.file.Imported != nil && (e.offer.risks != nil || e.fromCounters() || assumptions > 0)

@@ -16,13 +16,16 @@ import (
 // anyNode is the node under which an [inFlightCount] lists the searches that count on every node.
 const anyNode = ""
 
+// everyNodeAssumption describes [Question.countOnEveryNode] to the user.
+const everyNodeAssumption = "a permit on every node for each search whose node is unknown"
+
 // lacksNodes reports whether a load replays a log that does not name the node of at least one search.
 func (q *Question) lacksNodes(l scenario.Load) bool {
 	return slices.ContainsFunc(q.file.Trace(l.Name), func(t scenario.Traced) bool { return t.Node == "" })
 }
 
-// namesSomeNodes reports whether a load sends its searches to the nodes in its log, although the log lacks some.
-func (q *Question) namesSomeNodes(l scenario.Load) bool {
+// needsEveryNodeCase reports whether a load sends its searches to the nodes in its log, although the log lacks some.
+func (q *Question) needsEveryNodeCase(l scenario.Load) bool {
 	return l.Via.Word == scenario.ViaTrace && q.lacksNodes(l) && len(q.count.nodes) > 1 && q.sizesLoad(l.Name)
 }
 
@@ -31,7 +34,7 @@ func (q *Question) namesSomeNodes(l scenario.Load) bool {
 // them may belong to a burst on another node.
 func (q *Question) countOnEveryNode(f *scenario.File) {
 	for i, l := range q.file.Load {
-		if q.namesSomeNodes(l) {
+		if q.needsEveryNodeCase(l) {
 			f.Load[i].Via = scenario.Via{Word: load.ViaTraceOrEveryNode}
 		}
 	}

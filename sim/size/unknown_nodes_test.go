@@ -280,3 +280,18 @@ func TestProxiesToLocalhostCountAsOneCoordinatorEach(t *testing.T) {
 		require.Equal(t, []string{"2"}, answer(t, importFiles(t, logs...), goal(fewThrottled)).Sizing.Recommended, label)
 	}
 }
+
+// Three nodes each get four searches at once. The log lacks the node of every other search.
+func TestAdviceForALogThatLacksSomeNodes(t *testing.T) {
+	var truth []realSearch
+	for i := range 360 {
+		truth = append(truth, realSearch{start: i/12*2000 + 2*(i%12), took: 501, user: "app", index: "logs", node: fmt.Sprint("n", i%3)})
+	}
+	s := answer(t, importWith(t, logNaming(truth, func(i int) bool { return i%2 == 0 }), nil), goal(fewThrottled)).Sizing
+	require.Equal(t, []string{"8"}, s.Recommended)
+	for _, form := range [][]string{s.Brief, s.Answer} {
+		text := strings.Join(form, " ")
+		require.Contains(t, text, "run this again with --down")
+		require.Contains(t, text, "Next, try the limit in monitor mode")
+	}
+}
