@@ -82,15 +82,15 @@ func TestRepeatedInterruptLosesNoReport(t *testing.T) {
 	})
 }
 
-// The copy of the scenario is a named pipe that nobody reads, so the command cannot end after the first Ctrl-C.
+// The copy of the trace is a named pipe that nobody reads, so the command cannot end after the first Ctrl-C.
 func TestSecondInterruptEndsTheCommand(t *testing.T) {
 	testenv.Slow(t)
 	dir := t.TempDir()
-	writeFiles(t, dir, map[string]string{"a.yaml": passingScenario})
+	writeFiles(t, dir, map[string]string{"a.yaml": passingScenario + "load: {l: {trace: t.csv}}\n", "t.csv": "time\n0s\n"})
 	folder := filepath.Join(dir, "out", "a.3.10.0")
 	require.NoError(t, os.MkdirAll(folder, 0o777))
 	require.NoError(t, unix.Mkfifo(filepath.Join(folder, campaign.ResultFile), 0o600))
-	require.NoError(t, unix.Mkfifo(filepath.Join(folder, campaign.ScenarioFile), 0o600))
+	require.NoError(t, unix.Mkfifo(filepath.Join(folder, "t.csv"), 0o600))
 	got := runIn(t, dir, func(p *os.Process) {
 		_, err := os.ReadFile(filepath.Join(folder, campaign.ResultFile)) // This waits until the run is saved.
 		require.NoError(t, err)
