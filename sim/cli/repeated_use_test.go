@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/internal/testenv"
+	"github.com/wlmsim/wlmsim/sim/exact"
 	"github.com/wlmsim/wlmsim/sim/report"
 )
 
@@ -126,6 +127,9 @@ func (u *longUse) explore() { u.check("explore . --out " + u.anyOut() + u.pick("
 func (u *longUse) validate() { u.check("validate . --fail-on-warning") }
 
 func (u *longUse) diff() {
+	if !exact.Enabled { // Without exact seeds, two runs of one file can differ even in a clean directory.
+		return
+	}
 	before, after := u.newOut(), u.newOut()
 	u.check("run . --out "+before, "run . --out "+after, "run . --out "+before+u.pick("", " --set about=a"),
 		"diff "+before+" "+after)
