@@ -14,7 +14,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/shrink"
 )
 
-// earlierOutput recognizes the scenario files that --out has written: the copy in each run's folder, and the files
+// earlierOutput recognizes the scenario files that --out has written: the copy in each run's directory, and the files
 // of --shrink. If a directory search took them, a scenario that has been fixed would go on failing in its old copy.
 //
 // Skipping a user's own scenario is worse, because the command can then pass wrongly. So a file counts as output
@@ -25,7 +25,7 @@ type earlierOutput struct {
 	outIsOnlyArgument bool
 }
 
-// isCopy reports whether path is the copy of a scenario in the folder of a run.
+// isCopy reports whether path is the copy of a scenario in the directory of a run.
 func (o earlierOutput) isCopy(path string) bool {
 	if filepath.Base(path) != campaign.ScenarioFile || !isRegular(path) {
 		return false
@@ -33,7 +33,7 @@ func (o earlierOutput) isCopy(path string) bool {
 	if untouched, wasListed := outfile.Copy(path).Untouched(); wasListed {
 		return untouched
 	}
-	// Releases up to 0.16.0 did not list their files. Such a copy counts if its folder still has the name that its
+	// Releases up to 0.16.0 did not list their files. Such a copy counts if its directory still has the name that its
 	// result gives it, and is still in a directory of --out, unless it has evidently been edited.
 	return slices.ContainsFunc(outputDirsOf(path), func(dir string) bool { return o.isOut(dir) || hasReportPage(dir) }) &&
 		isNamedAfterResult(filepath.Dir(path)) && !isNewerThanResult(path)
@@ -105,7 +105,7 @@ func hasReportPage(dir string) bool {
 	return bytes.Contains(readHead(filepath.Join(dir, "index.html"), 1024), []byte("<title>wlmsim</title>"))
 }
 
-// isNamedAfterResult reports whether a folder holds the result of one run, and has the name that --out gives it.
+// isNamedAfterResult reports whether a directory holds the result of one run, and has the name that --out gives it.
 func isNamedAfterResult(folder string) bool {
 	const maxResultBytes = 1 << 28
 	results, err := report.Read(bytes.NewReader(readHead(filepath.Join(folder, campaign.ResultFile), maxResultBytes)))
@@ -119,7 +119,7 @@ func isNamedAfterResult(folder string) bool {
 }
 
 // isNewerThanResult reports whether the copy at path has been saved again since its run's result was. A run writes
-// both within moments, and so does a tool that copies the folder.
+// both within moments, and so does a tool that copies the directory.
 func isNewerThanResult(path string) bool {
 	const moments = 5 * time.Second
 	copied, copyErr := os.Stat(path)
