@@ -1,7 +1,9 @@
 package size
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/result"
 )
@@ -55,13 +57,22 @@ func (e *explanation) giveUpWarnings() (all sentences) {
 		t := trials[first]
 		s := result.Together(t.limited.Runs(g.name))
 		circumstances := slices.Concat([]string{e.q.axes.describe(t.limited.Values)}, t.assumptions)
-		writtenSubject := goalForm.FindStringSubmatch(g.text)[1]
 		all.add("Warning: with %s, the clients give up on %s of the searches in %s while they retry. "+
 			"Those do not count as throttled, so use a goal on served instead, such as --goal %s",
-			joinWords(circumstances, "and"), result.Percent(s.Share(s.GaveUp)), g.description,
-			result.Quoted(writtenSubject+".served > 98%"))
+			joinWords(circumstances, "and"), result.Percent(s.Share(s.GaveUp)), g.description, result.Quoted(g.asGoalOnServed()))
 	}
 	return all
+}
+
+// asGoalOnServed turns a goal such as "logs.throttled < 2% except ann" into "logs.served > 98% except ann".
+func (g goal) asGoalOnServed() string {
+	parts := goalForm.FindStringSubmatch(g.text)
+	subject, except := parts[1], parts[5]
+	text := fmt.Sprintf("%s.served %s %.10g%%", subject, strings.Replace(g.op, "<", ">", 1), 100*(1-g.bound))
+	if except != "" {
+		text += " except " + except
+	}
+	return text
 }
 
 // wouldMiss reports whether the limit would miss g if the searches that are abandoned because of it counted too.
