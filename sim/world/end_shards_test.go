@@ -27,6 +27,9 @@ groups: {g: {node_limit: 1}}
 steps: [{at: 0s, create_index: slow, shards: 1, takes: 10m}, {at: 1s, search: a, group: g, index: slow, expect: 200}]
 load: {l: {group: g, index: logs, from: 2s, burst: 1, retry: {attempts: 2000, wait: 1s}}}
 expect: [load.l.served == 1]`, 600},
+		{"beside retries that time out", `cluster: {nodes: 1, queue: 10}
+steps: [{at: 0s, create_index: slow, shards: 1, takes: 20m}, {at: 1s, search: a, index: slow, expect: 200}]
+load: {l: {index: logs, from: 2s, burst: 1, takes: 2s, retry: {attempts: 500, timeout: 1s, wait: 1s}}}`, 1200},
 		{"one shard after another", largePool + `shards: 200}}}
 groups: {g: {settings: {search.max_concurrent_shard_requests: 1}}}
 steps: [{at: 1s, search: a, group: g, expect: 200}]`, 600},
