@@ -12,8 +12,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/simtest"
 )
 
-// The cluster has one manager, so no election can come before the news that its process has ended. The test thus
-// does not depend on the machine's speed.
+// The cluster has one manager, so no election can come before the news that its process has ended.
 func TestLiveNodeSendsAWriteAgainAfterTheLeadersDeath(t *testing.T) {
 	c := simtest.Live(t, simtest.Options{Scenario: `
 cluster: {managers: 1, data: 2, failure_detection: opensearch}
