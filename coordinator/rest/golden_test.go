@@ -64,7 +64,8 @@ func TestGoldenExchanges(t *testing.T) {
 			for _, x := range parseExchanges(t, string(text)) {
 				got := x.play(w)
 				if !golden.Updating() {
-					require.Equal(t, x.want, got, "%s %s\n%s", x.method, x.target, x.body)
+					require.Equal(t, x.want, got, "%s differs; if that is intended, run make golden\n%s %s\n%s",
+						file, x.method, x.target, x.body)
 				}
 				x.print(&out, got)
 			}

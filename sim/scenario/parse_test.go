@@ -39,7 +39,7 @@ func TestMistakes(t *testing.T) {
 		for i, text := range paragraphs[1:] {
 			got := withErrors(paragraphs[0], errorLine.ReplaceAllString(text+"\n", ""))
 			if !golden.Updating() {
-				require.Equal(t, text, got)
+				require.Equal(t, text, got, "%s differs; if that is intended, run make golden", path)
 			}
 			paragraphs[i+1] = got
 		}
