@@ -93,6 +93,20 @@ load: {l: {index: small, burst: 1, takes: 2s, ` + retry + `}}`},
 	}
 }
 
+// The retries use up the budget of tasks while the slow search runs. After its cancellation no shard is due, so the
+// run must not wait for the end that it would have had. By then, the stuck search would have got its response.
+func TestHangFailsSoonAfterASlowSearchIsCancelled(t *testing.T) {
+	testenv.Slow(t)
+	r := run(t, `
+cluster: {nodes: 1, queue: 10, delays: {coordinator.merge: 1h}}
+steps: [{at: 0s, create_index: slow, shards: 1, takes: 10h}, {at: 1s, search: stuck, index: logs}]
+load:
+  cancelled: {index: slow, from: 1s, burst: 1, cancel_after: 15m}
+  retrying: {index: logs, from: 2s, burst: 1, takes: 2s, retry: {attempts: 300, timeout: 1s, wait: 1s}}`)
+	require.Equal(t, check.Failed, settlesOf(r).Verdict)
+	require.Less(t, r.SimulatedSeconds, 1200.0)
+}
+
 func TestHangAfterASlowSearchFailsAtTheLimit(t *testing.T) {
 	testenv.Slow(t)
 	r := run(t, `
