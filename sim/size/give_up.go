@@ -59,16 +59,19 @@ func (e *explanation) giveUpWarnings() (all sentences) {
 		circumstances := slices.Concat([]string{e.q.axes.describe(t.limited.Values)}, t.assumptions)
 		all.add("Warning: with %s, the clients give up on %s of the searches in %s while they retry. "+
 			"Those do not count as throttled, so use a goal on served instead, such as --goal %s",
-			joinWords(circumstances, "and"), result.Percent(s.Share(s.GaveUp)), g.description, result.Quoted(g.asGoalOnServed()))
+			joinWords(circumstances, "and"), result.Percent(s.Share(s.GaveUp)), g.description, result.Quoted(t.goalOnServed(g)))
 	}
 	return all
 }
 
-// asGoalOnServed turns a goal such as "logs.throttled < 2% except ann" into "logs.served > 98% except ann".
-func (g goal) asGoalOnServed() string {
+// goalOnServed turns a goal such as "logs.throttled < 2% except ann" into "logs.served > 98% except ann". The new
+// bound allows for the searches that clients abandon even without a limit, since no limit could meet it otherwise.
+func (t giveUpTrial) goalOnServed(g goal) string {
+	free := result.Together(t.unlimited.Runs(g.name))
+	percent := 100 * max(0, 1-g.bound-free.Share(free.GaveUp))
 	parts := goalForm.FindStringSubmatch(g.text)
 	subject, except := parts[1], parts[5]
-	text := fmt.Sprintf("%s.served %s %.10g%%", subject, strings.Replace(g.op, "<", ">", 1), 100*(1-g.bound))
+	text := fmt.Sprintf("%s.served %s %.5g%%", subject, strings.Replace(g.op, "<", ">", 1), percent)
 	if except != "" {
 		text += " except " + except
 	}
