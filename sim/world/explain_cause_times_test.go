@@ -67,11 +67,15 @@ func TestCauseHasTheTimesOfItsHistoryAndTheStepBeforeIt(t *testing.T) {
 		name, file string
 		after      []string // in order of time
 	}{
-		{"a crash leaves shared permits", plain + `groups: {shop: {node_limit: 1, shared_limit: 4}}
+		// The search at 2s must reach the owner before the owner has released the permits of c1. With random
+		// latencies it sometimes comes too late, and then no search gets a 429 after the crash.
+		{"a crash leaves shared permits", `
+cluster: {failure_detection: opensearch, managers: 1, data: 1, coordinators: 2, workers: 16, latency: 10ms}
+groups: {shop: {node_limit: 1, shared_limit: 4}}
 load:
   batch: {group: shop, via: c1, burst: 5, takes: 25s}
   ui: {group: shop, via: c2, every: 100ms, takes: 250ms, from: 1s, for: 4s}
-steps: [{at: 2s, crash: c1}]`, []string{"", "crash of c1"}},
+steps: [{at: 1995ms, crash: c1}]`, []string{"", "crash of c1"}},
 		{"a lower limit", plain + shop + web + "steps: [{at: 1s, " + lower + "}]", []string{"put_group shop node_limit=1"}},
 		{"a pause", plain + shop + web + "steps: [{at: 1s, pause: d1, for: 1s}]", []string{"d1 paused"}},
 		{
