@@ -167,6 +167,8 @@ func TestThePages(t *testing.T) {
 	require.NoError(t, os.WriteFile(withHolders, []byte(twoHolders), 0o666))
 	withFailures := filepath.Join(pages, "failures.yaml")
 	require.NoError(t, os.WriteFile(withFailures, []byte(manyFailures), 0o666))
+	withUpdate := filepath.Join(pages, "update.yaml")
+	require.NoError(t, os.WriteFile(withUpdate, []byte("groups: {g: {}}\nsteps: [{at: 1s, put_group: g, node_limit: 2}]"), 0o666))
 	manySearches := "" // enough for a chart
 	for i := range 20 {
 		manySearches += fmt.Sprintf("{at: %ds, search: a%[1]d}, ", i)
@@ -187,6 +189,7 @@ func TestThePages(t *testing.T) {
 		"forgot":  {"run", "scenarios/3.10/an-owner-that-leaves-forgets-its-permits.yaml"},
 		"loads":   append([]string{"run"}, shippedWithLoads(t)...),
 		"retried": {"run", file, "--set", "load={a: {via: [d1, d2], every: 200ms, for: 6s, retry: {attempts: 3, wait: 10ms, statuses: [0, 503]}}}", "--set", "steps=[{at: 1100ms, leave: d2, for: 3s}, {at: 5s, put_group: g, node_limit: 1}]"},
+		"values":  {"run", withUpdate, "--set", "groups.g.node_limit=1,9", "--seeds", "1..2"},
 		"commas":  {"run", withCommas},
 		"live":    {"run", withCommas, "--live", "--set", "cluster.failure_detection=opensearch"},
 		"buckets": {"run", withBuckets},

@@ -383,6 +383,13 @@ test('notes follow the checks without the name of the file, and warnings stay', 
   }
 });
 
+test('a comparison says once that a step replaces the compared value', async (t) => {
+  const page = await open(t, 'values');
+  const notes = await page.locator('details.comparison + .note, details.comparison + .note ~ .note').allInnerTexts();
+  assert.equal(notes.length, 1);
+  assert.match(notes[0], /update\.yaml: --set groups\.g\.node_limit changes only the initial value.* set steps\.1\.node_limit$/);
+});
+
 test('a file without loads begins with its steps, and has one clock', async (t) => {
   const page = await open(t, 'raised');
   assert.equal(await page.locator('h2').first().innerText(), 'Steps');
