@@ -1,0 +1,79 @@
+package cli
+
+import (
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/cli/internal/console"
+)
+
+func TestCtlLimitSetsASharedLimit(t *testing.T) {
+	t.Parallel()
+	c := startControlled(t, "--nodes", "1", stableLeader)
+	for _, row := range []struct{ arguments, want string }{
+		{"1 --shared-limit 5", `created group "g" with node_limit 1 and shared_limit 5 for the whole group`},
+		{"2", `group "g" has node_limit 2 and shared_limit 5 for the whole group`},
+		{"0 --shared-limit 3 --by username", `group "g" has shared_limit 3 for each user`},
+		{"none --shared-limit 4", `group "g" has shared_limit 4 for each user`},
+		{"none", `group "g" has no limit: its shared_limit of 4 was removed too`},
+		{"0 --shared-limit 2", `group "g" has shared_limit 2 for the whole group`},
+	} {
+		code, out, errs := c.try("limit g " + row.arguments)
+		require.Zero(t, code, errs)
+		require.Equal(t, row.want+"\n", out)
+	}
+
+	version := c.ctl("status").Node("m1").Published
+	for _, row := range []struct{ line, want string }{
+		{"limit g 1 --shared-limit 0", "limit GROUP none"},
+		{"limit g 1 --shared-limit -1", "at least 1"},
+		{"limit g 1 --shared-limit 1.5", "a whole number"},
+		{"limit g 1 --shared-limit none", "limit GROUP none"},
+		{"limit g 1 --shared-limit=", "a whole number"},
+		{"limit g -1 --shared-limit 1", ""},
+		{"limit g 1 --shared-limit 99999999999", "shared_limit"},
+		{"burst --shared-limit 1", "burst does not take --shared-limit"},
+		{"load --shared-limit 1", "load does not take --shared-limit"},
+		{"status --shared-limit 1", "status does not take --shared-limit"},
+		{"kill m1 --shared-limit 1", "kill does not take --shared-limit"},
+	} {
+		code, _, errs := c.try(row.line)
+		require.Equal(t, exitUsage, code, row.line)
+		require.Contains(t, strings.Join(strings.Fields(errs), " "), row.want)
+	}
+	require.Equal(t, version, c.ctl("status").Node("m1").Published, "nothing has changed")
+}
+
+func TestCtlLimitRejectsASharedLimitThatTheProfileLacks(t *testing.T) {
+	t.Parallel()
+	c := startControlled(t, "--nodes", "1", "--profile", "reviewed", stableLeader)
+	code, _, errs := c.try("limit g 1 --shared-limit 5")
+	require.Equal(t, exitUsage, code, errs)
+	require.Contains(t, errs, "shared_limit")
+	require.Empty(t, c.ctl("status").Groups)
+}
+
+// staleControlAPI accepts every command, but its node m2 always has the shared limit 3.
+type staleControlAPI struct{}
+
+func (staleControlAPI) RoundTrip(r *http.Request) (*http.Response, error) {
+	const status = `{"nodes": [
+		{"name": "m2", "state": "running", "published_version": 1, "groups": [{"name": "g", "shared_limit": 3, "total_throttled": 0}]}]}`
+	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(status)), Request: r}, nil
+}
+
+func TestCtlLimitFailsIfANodeLacksOnlyTheSharedLimit(t *testing.T) {
+	client := &console.Client{HTTP: &http.Client{Transport: staleControlAPI{}}, URL: &url.URL{Scheme: "http", Host: "127.0.0.1:1"}}
+	setLimit := func(shared *string) error {
+		f := ctlFlags{format: "text", workload: workloadFlags{sharedLimit: shared}}
+		return f.setLimit(t.Context(), streams{out: io.Discard, err: io.Discard}, client, []string{"g", "0"})
+	}
+	require.NoError(t, setLimit(new("3")))
+	require.ErrorContains(t, setLimit(new("5")), "it is not in force on m2")
+	require.ErrorContains(t, setLimit(nil), "it is not in force on m2", "the node has missed the removal")
+}
