@@ -13,22 +13,6 @@ import (
 	"time"
 )
 
-// These are the names of counts in a result.
-const (
-	served  = "served"
-	partial = "partial" // A partial search also counts as served.
-	refused = "refused"
-	gaveUp  = "gave_up"
-	failed  = "failed"
-)
-
-// unreachable counts refused connections. No node has seen those searches, so the count is printed, but not
-// compared with the replay.
-const unreachable = "unreachable"
-
-// counts maps an outcome, such as [served] or [refused], to the number of searches that had it.
-type counts map[string]int
-
 // clients sends the searches of a group, and counts their responses. It is safe for concurrent use.
 type clients struct {
 	groupID string
@@ -53,6 +37,7 @@ func (c *clients) send(url string, s search) {
 	}
 	var response struct {
 		Shards struct{ Failed int } `json:"_shards"`
+		Error  struct{ Reason string }
 	}
 	status, err := c.post(ctx, url+"/logs/_search", s.user, body, &response)
 
@@ -60,28 +45,64 @@ func (c *clients) send(url string, s search) {
 	defer c.mu.Unlock()
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
-		c.seen[unreachable]++
+		c.seen[outcome{name: unreachable}]++
 	case errors.Is(err, context.DeadlineExceeded):
-		c.seen[gaveUp]++
+		c.seen[outcome{name: gaveUp}]++
 	case status == http.StatusTooManyRequests:
-		c.seen[refused]++
+		c.seen[throttled(s.user, causeIn(response.Error.Reason))]++
 	case err != nil || status != http.StatusOK:
-		c.seen[failed]++
+		c.seen[outcome{name: failed}]++
 	default:
-		c.seen[served]++
-		c.seen[partial] += min(1, response.Shards.Failed)
+		c.seen[outcome{name: served}]++
+		c.seen[outcome{name: partial}] += min(1, response.Shards.Failed)
 	}
 }
 
-// createGroup creates the group g, which the searches then name.
-func (c *clients) createGroup(url, throttling string) error {
+// causeIn returns the cause of a 429, as a client can tell it from the response's message.
+func causeIn(reason string) string {
+	switch {
+	case strings.Contains(reason, "could not check its shared limit"):
+		return ownerUnavailable
+	case strings.Contains(reason, "shared limit"):
+		return sharedLimit
+	case strings.Contains(reason, "per-node limit"):
+		return nodeLimit
+	}
+	return otherCause
+}
+
+// putGroup gives the group g its limits, and creates it if necessary. The searches then name that group.
+func (c *clients) putGroup(url string, l limits) error {
+	throttling := map[string]any{}
+	if l.node > 0 {
+		throttling["node_limit"] = l.node
+	}
+	if l.shared > 0 {
+		throttling["shared_limit"] = l.shared
+	}
+	if l.byUser {
+		throttling["by"] = "username"
+	}
+	text, err := json.Marshal(throttling)
+	if err != nil {
+		return err
+	}
+
 	var group struct {
 		ID string `json:"_id"`
 	}
-	body := `{"name": "g", "resiliency_mode": "enforced", "resource_limits": {"cpu": 0.3}, "throttling": {` + throttling + `}}`
-	status, err := c.post(context.Background(), url+"/_wlm/workload_group", "admin", body, &group)
+	put := func(path, body string) (int, error) {
+		return c.post(context.Background(), url+"/_wlm/workload_group"+path, "admin", body, &group)
+	}
+	status, err := put("", `{"name": "g", "resiliency_mode": "enforced", "resource_limits": {"cpu": 0.3}, "throttling": `+string(text)+`}`)
+	if exists := status == http.StatusBadRequest; exists {
+		// An update merges its limits with the old ones, so remove those first.
+		if status, err = put("/g", `{"throttling": {}}`); status == http.StatusOK {
+			status, err = put("/g", `{"throttling": `+string(text)+`}`)
+		}
+	}
 	if err == nil && status != http.StatusOK {
-		return fmt.Errorf("create the group: status %d", status)
+		return fmt.Errorf("set the group's limits: status %d", status)
 	}
 	c.groupID = group.ID
 	return err

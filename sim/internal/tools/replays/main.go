@@ -5,20 +5,19 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"slices"
 	"sync"
 )
 
 // options are the command's flags.
 type options struct {
 	binary, dir, detection string
-	shared                 bool
 }
 
 func main() {
 	var o options
 	flag.StringVar(&o.binary, "wlmsim", "bin/wlmsim", "binary to measure")
 	flag.StringVar(&o.detection, "failure-detection", "opensearch", "opensearch or fast")
-	flag.BoolVar(&o.shared, "shared", false, "add a shared_limit per user")
 	first := flag.Uint64("seed", 1, "seed of the first experiment")
 	count := flag.Uint64("n", 40, "number of experiments")
 	jobs := flag.Int("jobs", 4, "number of concurrent experiments")
@@ -30,7 +29,7 @@ func main() {
 	}
 	fmt.Println("the recordings and logs stay in", o.dir)
 
-	findings := make([]finding, *count)
+	findings := make([][]finding, *count)
 	slots := make(chan struct{}, max(1, *jobs))
 	var running sync.WaitGroup
 	for i := range *count {
@@ -43,10 +42,11 @@ func main() {
 	running.Wait()
 
 	totals := map[finding]int{}
-	for _, f := range findings {
+	for _, f := range slices.Concat(findings...) {
 		totals[f]++
 	}
 	fmt.Printf("%d of %d reproduced, %d false claims, %d errors\n", totals[reproduced], *count, totals[falseClaim], totals[broken])
+	fmt.Printf("%d of %d predictions were right\n", totals[rightPrediction], totals[rightPrediction]+totals[wrongPrediction])
 	if totals[falseClaim]+totals[broken] > 0 {
 		os.Exit(1)
 	}

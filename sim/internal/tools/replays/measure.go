@@ -2,82 +2,129 @@ package main
 
 import (
 	"bytes"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
+	"strings"
 )
 
-// finding says whether an experiment's recorded file reproduced it.
+// finding says whether an experiment's recorded file reproduced it, or whether it predicted the effect of a fix.
 type finding string
 
 const (
-	reproduced    finding = "reproduced"
-	notReproduced finding = "not reproduced"
-	falseClaim    finding = "FALSE CLAIM"
-	broken        finding = "error"
+	reproduced      finding = "reproduced"
+	notReproduced   finding = "not reproduced"
+	falseClaim      finding = "FALSE CLAIM"
+	rightPrediction finding = "right prediction"
+	wrongPrediction finding = "WRONG PREDICTION"
+	broken          finding = "error"
 )
 
-// measure records and replays one experiment, and prints a line about it.
-func measure(o options, seed uint64) finding {
-	path := filepath.Join(o.dir, fmt.Sprint(seed, ".yaml"))
-	found := broken
-	var replayed counts
-	seen, err := record(o, seed, path)
-	if err == nil {
-		found, replayed, err = judge(o, path, seen)
+// measurement is one experiment, with its files and what it has found.
+type measurement struct {
+	options
+	seed     uint64
+	plan     plan
+	findings []finding
+	report   strings.Builder
+}
+
+// measure carries out the experiment of a seed, and prints what it has found.
+func measure(o options, seed uint64) []finding {
+	m := &measurement{options: o, seed: seed, plan: newPlan(seed)}
+	m.dir = filepath.Join(o.dir, fmt.Sprint(seed))
+	if err := m.run(); err != nil {
+		m.found(broken, "%v", err)
 	}
+	fmt.Print(m.report.String())
+	return m.findings
+}
+
+func (m *measurement) found(f finding, format string, args ...any) {
+	m.findings = append(m.findings, f)
+	fmt.Fprintf(&m.report, "seed %d: %s: %s\n", m.seed, f, fmt.Sprintf(format, args...))
+}
+
+func (m *measurement) run() error {
+	if err := os.Mkdir(m.dir, 0o777); err != nil {
+		return err
+	}
+	path := filepath.Join(m.dir, "recorded.yaml")
+	c, err := startCluster(m.options, "--record", path)
 	if err != nil {
-		fmt.Printf("seed %d: %s: %v\n", seed, broken, err)
-		return broken
+		return err
 	}
-	fmt.Printf("seed %d: %s; clients %v, replay %v\n", seed, found, seen, replayed)
-	return found
+	seen, err := runLive(c, m.plan)
+	if err != nil {
+		return err
+	}
+
+	claim, err := m.judge(path, seen)
+	if err != nil || claim == notReproduced || m.plan.steady != nil {
+		return err
+	}
+	return m.tryFix(path, c.Leader)
 }
 
 // judge checks whether a recorded file is right to say that it reproduces the experiment. It runs the file, and
 // compares the counts with those that the clients saw. It reads the claim from the file's "# Reproduced" comment,
 // as a user does, because that comment is what is being tested.
-func judge(o options, path string, seen counts) (finding, counts, error) {
+func (m *measurement) judge(path string, seen counts) (finding, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
-		return broken, nil, err
+		return broken, err
 	}
-	replayed, passed, err := runFile(o.binary, path)
-	if err != nil || !bytes.Contains(text, []byte("\n# Reproduced")) {
-		return notReproduced, replayed, err
+	replayed, passed, err := replay(m.binary, path, filepath.Join(m.dir, "replay"))
+	if err != nil {
+		return broken, err
 	}
 
 	percent := 0
 	if bytes.Contains(text, []byte("\n# Reproduced within 5%")) {
 		percent = 5
 	}
-	for name, n := range replayed {
-		difference := max(n-seen[name], seen[name]-n)
-		if !passed || 100*difference > percent*seen[name] {
-			return falseClaim, replayed, nil
-		}
+	matches := seen.matches(replayed, percent)
+	if percent > 0 && !m.plan.limits.byUser {
+		// All users race for the permits of one bucket, so chance decides which of them gets a 429.
+		matches = seen.withoutUsers().matches(replayed.withoutUsers(), percent)
 	}
-	return reproduced, replayed, nil
+
+	claim := reproduced
+	if !bytes.Contains(text, []byte("\n# Reproduced")) {
+		claim = notReproduced
+	} else if !passed || !matches {
+		claim = falseClaim
+	}
+	m.found(claim, "\n  clients: %v\n  replay:  %v", seen, replayed)
+	return claim, nil
 }
 
-func runFile(binary, path string) (_ counts, passed bool, err error) {
-	var report struct {
-		Results []struct {
-			Searches map[string]any
-		}
+// tryFix tries the plan's fix on the recorded file, and then live. The live cluster restarts from its data directory,
+// so that the group keeps its ID, and its buckets keep their owners.
+func (m *measurement) tryFix(path, leader string) error {
+	fix := m.plan.fix
+	flags, err := fix.flagsFor(path)
+	if err != nil {
+		return err
 	}
-	output, exitErr := exec.Command(binary, "run", "--format=json", path).Output()
-	if err := json.Unmarshal(output, &report); err != nil || len(report.Results) != 1 {
-		return nil, false, errors.Join(errors.New("wlmsim run gave no result"), exitErr, err)
+	predicted, _, err := replay(m.binary, path, filepath.Join(m.dir, "prediction"), flags...)
+	if err != nil {
+		return err
+	}
+	c, err := restartCluster(m.options, leader)
+	if err != nil {
+		return err
+	}
+	seen, err := runLive(c, fix.appliedTo(m.plan))
+	if err != nil {
+		return err
 	}
 
-	replayed := counts{}
-	for _, name := range []string{served, partial, refused, gaveUp, failed} {
-		n, _ := report.Results[0].Searches[name].(float64) // A count of 0 may be absent.
-		replayed[name] = int(n)
+	verdict := rightPrediction
+	if miss := distance(predicted.total429s(), seen.total429s()); miss > 5 && 100*miss > 5*seen.total429s() {
+		verdict = wrongPrediction
 	}
-	return replayed, exitErr == nil, nil
+	m.found(verdict, "%v gave %d responses with 429 live, and %d in the replay\n  clients: %v\n  replay:  %v",
+		fix, seen.total429s(), predicted.total429s(), seen, predicted)
+	return nil
 }
