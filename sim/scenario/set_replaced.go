@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,12 +9,12 @@ import (
 // replacedAssignmentNotes returns a note for each initial value of a group, rule or setting that --set has changed,
 // but that a step replaces. Without the note, the run would seem to show the effect of the assigned value.
 func (f *File) replacedAssignmentNotes() (notes []Warning) {
-	afterDeletion := f.stepsAfterDeletion()
+	resets := f.resets()
 	for _, path := range f.assignedPaths() {
 		var steps []int
 		var advised []string
 		for i := range f.Steps {
-			if key, replaces := f.replacingKey(i, path, afterDeletion[i]); replaces {
+			if key, replaces := f.replacingKey(i, path, resets[i]); replaces {
 				steps = append(steps, i)
 				advised = append(advised, fmt.Sprintf("steps.%d.%s", i+1, key))
 			}
@@ -49,14 +48,12 @@ func (f *File) assignedPaths() []string {
 
 // replacingKey reports whether step i replaces the initial value at a path, and returns the key of the step that
 // decides the new value. A key that --set has assigned too does not count.
-func (f *File) replacingKey(i int, path string, afterDeletion bool) (key string, replaces bool) {
+func (f *File) replacingKey(i int, path string, r reset) (key string, replaces bool) {
 	var keys []string // the keys under which the step can give the value
-	resets := false   // whether the step changes the value even without such a key
 	switch s := &f.Steps[i]; {
 	case s.PutGroup != nil || s.PutRule != nil:
 		if key, ok := strings.CutPrefix(path, s.writtenPath()+"."); ok {
-			removesSharedLimit := key == "shared_limit" && s.PutGroup != nil && s.PutGroup.NodeLimit == NoLimit
-			keys, resets = []string{key}, removesSharedLimit || afterDeletion
+			keys = []string{key}
 		}
 	case s.PutSettings != nil:
 		if setting, ok := strings.CutPrefix(path, "cluster.settings."); ok {
@@ -66,29 +63,46 @@ func (f *File) replacingKey(i int, path string, afterDeletion bool) (key string,
 
 	for _, key := range keys {
 		place, isGiven := f.parsedFrom().places[fmt.Sprintf("steps[%d].%s", i, key)]
-		if (isGiven || resets) && place.File != assignmentSource {
+		if (isGiven || r.allKeys || r.key == key) && place.File != assignmentSource {
 			return key, true
 		}
 	}
 	return "", false
 }
 
-// stepsAfterDeletion returns the indexes of the steps that are the first to write a group or rule after its deletion.
-// If such a step creates the group or rule again, none of the initial values remain.
-func (f *File) stepsAfterDeletion() map[int]bool {
-	byTime := make([]int, len(f.Steps))
-	for i := range byTime {
-		byTime[i] = i
-	}
-	slices.SortStableFunc(byTime, func(a, b int) int { return cmp.Compare(f.Steps[a].At, f.Steps[b].At) })
+// reset says which values of a group or rule go back to their defaults in a step, unless the step gives them.
+type reset struct {
+	allKeys bool
+	key     string
+}
 
-	afterDeletion, isDeleted := map[int]bool{}, map[string]bool{}
-	for _, i := range byTime {
-		s := &f.Steps[i]
-		afterDeletion[i] = isDeleted[s.writtenPath()]
-		isDeleted[s.writtenPath()] = s.DeleteGroup != nil || s.DeleteRule != nil
+// resets returns the [reset] of each step. There are three cases:
+//
+//   - A group or rule that is created again after its deletion keeps no value.
+//   - "node_limit: none" also removes the shared_limit.
+//   - A group without limits has no "by", so the step that gives it a limit decides that anew.
+func (f *File) resets() []reset {
+	isDeleted, isUnlimited := map[string]bool{}, map[string]bool{} // by [Step.writtenPath]
+	for _, g := range f.Groups {
+		isUnlimited["groups."+g.Name] = g.NodeLimit <= 0 && g.SharedLimit <= 0
 	}
-	return afterDeletion
+
+	all := make([]reset, len(f.Steps))
+	for _, i := range f.Order() {
+		s := &f.Steps[i]
+		path := s.writtenPath()
+		all[i].allKeys = isDeleted[path]
+		isDeleted[path] = s.DeleteGroup != nil || s.DeleteRule != nil
+
+		switch put := s.PutGroup; {
+		case put == nil:
+		case put.NodeLimit == NoLimit && put.SharedLimit <= 0:
+			all[i].key, isUnlimited[path] = "shared_limit", true
+		case isUnlimited[path] && (put.NodeLimit > 0 || put.SharedLimit > 0):
+			all[i].key, isUnlimited[path] = "by", false
+		}
+	}
+	return all
 }
 
 // writtenPath returns the path of the group or rule that a step creates, updates or deletes, or "".
