@@ -46,7 +46,10 @@ func main() {
 		totals[f]++
 	}
 	fmt.Printf("%d of %d reproduced, %d false claims, %d errors\n", totals[reproduced], *count, totals[falseClaim], totals[broken])
-	fmt.Printf("%d of %d predictions were right\n", totals[rightPrediction], totals[rightPrediction]+totals[wrongPrediction])
+	for _, suffix := range []finding{"", withoutReproduction} {
+		right, wrong := totals[rightPrediction+suffix], totals[wrongPrediction+suffix]
+		fmt.Printf("%d of %d predictions were right%s\n", right, right+wrong, suffix)
+	}
 	if totals[falseClaim]+totals[broken] > 0 {
 		os.Exit(1)
 	}

@@ -20,6 +20,9 @@ const (
 	broken          finding = "error"
 )
 
+// withoutReproduction is appended to the finding about a prediction from a file that did not reproduce.
+const withoutReproduction = ", from a file that did not reproduce"
+
 // measurement is one experiment, with its files and what it has found.
 type measurement struct {
 	options
@@ -60,10 +63,10 @@ func (m *measurement) run() error {
 	}
 
 	claim, err := m.judge(path, seen)
-	if err != nil || claim == notReproduced || m.plan.steady != nil {
+	if err != nil || m.plan.steady != nil {
 		return err
 	}
-	return m.tryFix(path, c.Leader)
+	return m.tryFix(path, c.Leader, claim != notReproduced)
 }
 
 // judge checks whether a recorded file is right to say that it reproduces the experiment. It runs the file, and
@@ -101,7 +104,7 @@ func (m *measurement) judge(path string, seen counts) (finding, error) {
 
 // tryFix tries the plan's fix on the recorded file, and then live. The live cluster restarts from its data directory,
 // so that the group keeps its ID, and its buckets keep their owners.
-func (m *measurement) tryFix(path, leader string) error {
+func (m *measurement) tryFix(path, leader string, saysReproduced bool) error {
 	fix := m.plan.fix
 	flags, err := fix.flagsFor(path)
 	if err != nil {
@@ -123,6 +126,9 @@ func (m *measurement) tryFix(path, leader string) error {
 	verdict := rightPrediction
 	if miss := distance(predicted.total429s(), seen.total429s()); miss > 5 && 100*miss > 5*seen.total429s() {
 		verdict = wrongPrediction
+	}
+	if !saysReproduced {
+		verdict += withoutReproduction
 	}
 	m.found(verdict, "%v gave %d responses with 429 live, and %d in the replay\n  clients: %v\n  replay:  %v",
 		fix, seen.total429s(), predicted.total429s(), seen, predicted)
