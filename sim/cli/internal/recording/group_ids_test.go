@@ -79,21 +79,34 @@ func TestOnlyGroupsThatHadASharedLimitKeepTheirIDs(t *testing.T) {
 }
 
 // With these IDs, creating "d" last would add up to 1.0000000000000002. The live cluster created "c" last.
-func TestIDsAreLeftOutIfTheGroupsCannotBeCreatedWithThem(t *testing.T) {
-	state := cluster.Empty()
-	for _, g := range []struct {
-		name, letter string
-		cpu          float64
-	}{{"a", "z", 0.1}, {"b", "x", 0.2}, {"d", "w", 0.4}, {"c", "y", 0.3}} {
-		var err error
-		group := scenario.Group{Name: g.name, SharedLimit: 1, ResourceLimits: map[string]float64{"cpu": g.cpu}}
-		state, err = cluster.Apply(state, creation(group, g.letter))
-		require.NoError(t, err)
+func TestIDsAreLeftOutOnlyIfTheGroupsCannotBeCreatedWithThem(t *testing.T) {
+	record := func(sharedGroups string) *draft {
+		state := cluster.Empty()
+		for _, g := range []struct {
+			name, letter string
+			cpu          float64
+		}{{"a", "z", 0.1}, {"b", "x", 0.2}, {"d", "w", 0.4}, {"c", "y", 0.3}} {
+			group := scenario.Group{Name: g.name, ResourceLimits: map[string]float64{"cpu": g.cpu}}
+			if strings.Contains(sharedGroups, g.name) {
+				group.SharedLimit = 1
+			}
+			var err error
+			state, err = cluster.Apply(state, creation(group, g.letter))
+			require.NoError(t, err)
+		}
+		return newDraft(scenario.Cluster{Nodes: 1}, snapshot{initial: state, leftOut: omissions{}, status: &control.Status{}}, "r.yaml")
 	}
 
-	d := newDraft(scenario.Cluster{Nodes: 1}, snapshot{initial: state, leftOut: omissions{}, status: &control.Status{}}, "r.yaml")
-	require.Equal(t, omissions{sharedOwners: 4}, d.leftOut)
+	d := record("a")
+	require.Equal(t, map[string]string{"a": id("z")}, d.file.GroupIDs, "the other groups can get other IDs")
 	require.Equal(t, check.Passed, replayed(t, d).Verdict)
+
+	d = record("abcd")
+	require.Equal(t, omissions{sharedOwners: 4}, d.leftOut)
+	run := replayed(t, d)
+	require.Equal(t, check.Passed, run.Verdict)
+	_, lines := d.verdict([]*result.Result{run})
+	require.Contains(t, lines[0], "Did not reproduce")
 }
 
 func TestCountersAreSummedOnlyForATraceOfAGroupWithAnID(t *testing.T) {
