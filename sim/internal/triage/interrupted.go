@@ -27,6 +27,22 @@ func WasInterrupted(r *result.Result) bool {
 	return r.Incomplete && !slices.ContainsFunc(r.Checks, hasOtherReason)
 }
 
+// These are the names of the checks that can end an exploration early.
+const (
+	ExploreCheck  = "explore" // It says how the exploration itself went.
+	DeadlockCheck = "deadlock"
+)
+
+// IsUnfinished reports whether a run or an exploration ended before it could decide its checks. That is so after a
+// timeout or a signal. An exploration also ends early at a deadlock, if it cannot go on, or if its caller stops it
+// after a failure.
+func IsUnfinished(r *result.Result) bool {
+	endsExploration := func(c result.Check) bool {
+		return c.Name == DeadlockCheck || (c.Name == ExploreCheck && c.Verdict == check.Inconclusive)
+	}
+	return r.Incomplete || (r.Exploration != nil && slices.ContainsFunc(r.Checks, endsExploration))
+}
+
 // IsEarlyEnd reports whether r is the extra result that says that a campaign ended early. It belongs to no run.
 func IsEarlyEnd(r *result.Result) bool {
 	return r.File == CampaignFile && len(r.Checks) == 1 && r.Checks[0].Name == FinishedCheck
