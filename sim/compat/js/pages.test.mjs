@@ -185,6 +185,21 @@ test('429s of an unavailable owner are not blamed on the node limit', async (t) 
   assert.doesNotMatch(await page.locator('#steps').innerText(), /permits held/);
 });
 
+test('the caption of the permits says that the chart draws peaks, under a node limit and a shared limit', async (t) => {
+  const peaks = 'The blue area is the most permits that were held at once in each interval. ';
+  const caption = async (kind) => (await open(t, kind)).locator('#permits > p').first().innerText();
+  assert.equal(await caption('hang'), `${peaks}A search is throttled if it arrives while its bucket is at the dashed limit.`);
+  assert.ok((await caption('owner')).startsWith(`${peaks}A search that finds its node’s bucket at the dashed limit asks for a shared permit.`));
+});
+
+test('expectations that were not checked are not folded as passed', async (t) => {
+  const page = await open(t, 'hang');
+  const summaries = (verdict) => page.evaluate(`checks(Array.from({length: 9}, (_, i) => ({name: 'expect a > ' + i, verdict: '${verdict}', message: ''})))
+    .flatMap(part => [...part.querySelectorAll('summary')].map(summary => summary.textContent))`);
+  assert.deepEqual(await summaries('passed'), ['9 expectations passed', '0 invariants passed']);
+  assert.deepEqual(await summaries('not checked'), ['0 invariants passed']);
+});
+
 test('a bucket with permits that no owner counts is shown, although it has throttled nobody', async (t) => {
   const page = await open(t, 'forgot');
   await page.locator('#permits').getByText('A red area has the shared permits of running searches').waitFor();
