@@ -79,6 +79,11 @@ steps: [{at: 1s, search: stuck}]
 load: {l: {burst: 1, takes: 2s, ` + retry + `}}`},
 		{"a step creates a slow index", `cluster: {nodes: 1, delays: {coordinator.merge: 600h}}
 steps: [{at: 1s, create_index: slow, takes: 2m}, {at: 2s, search: stuck, index: slow}]`},
+		// This run would pass after an hour if wlmsim waited for any shard search, and not only for an overdue one.
+		{"another client's retries outlast the hang", `
+cluster: {nodes: 1, queue: 10, indices: {logs: {shards: 20}, small: {shards: 1}}, delays: {coordinator.merge: 1h}}
+steps: [{at: 1s, search: stuck, index: logs}]
+load: {l: {index: small, burst: 1, takes: 3s, retry: {attempts: 200, timeout: 2s, wait: 30s}}}`},
 		{"another client's retries need few shards", `
 cluster: {nodes: 1, processors: 64, queue: 200, indices: {logs: {shards: 200}, small: {shards: 1}}, delays: {coordinator.merge: 600h}}
 steps: [{at: 1s, search: stuck, index: logs}]
