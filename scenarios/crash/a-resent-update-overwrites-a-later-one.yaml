@@ -1,4 +1,4 @@
-about: If the leader dies after committing an update, the update is sent again, and can overwrite a later one.
+about: With opensearch failure detection, an update is sent again if its leader dies, and can overwrite a later one.
 cluster: {failure_detection: opensearch, data: 2}
 groups:
   g: {node_limit: 9}
