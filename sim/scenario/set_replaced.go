@@ -73,7 +73,7 @@ func (f *File) replacingKey(i int, path string, r reset) (key string, replaces b
 // reset says which values of a group or rule go back to their defaults in a step, unless the step gives them.
 type reset struct {
 	allKeys bool
-	key     string
+	key     string // one key that is reset, or ""
 }
 
 // resets returns the [reset] of each step. There are three cases:
@@ -97,9 +97,11 @@ func (f *File) resets() []reset {
 		switch put := s.PutGroup; {
 		case put == nil:
 		case put.NodeLimit == NoLimit && put.SharedLimit <= 0:
-			all[i].key, isUnlimited[path] = "shared_limit", true
+			all[i].key = "shared_limit"
+			isUnlimited[path] = true
 		case isUnlimited[path] && (put.NodeLimit > 0 || put.SharedLimit > 0):
-			all[i].key, isUnlimited[path] = "by", false
+			all[i].key = "by"
+			isUnlimited[path] = false
 		}
 	}
 	return all
