@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -30,6 +31,30 @@ func TestFailingExplorationIsRetriedOnlyForAPanic(t *testing.T) {
 		require.Equal(t, row.want, progress)
 		require.Equal(t, "injected", results[0].Checks[0].Name)
 	}
+}
+
+// The second exploration never ends by itself, and the first fails only once the second has begun.
+func TestFirstFailureEndsALaterExploration(t *testing.T) {
+	tasks := []campaign.Task{newTask(t, 0), newTask(t, 0)}
+	begun := make(chan struct{})
+	c := campaign.Config{Jobs: 2, StopAtFirst: true, Limit: time.Hour}
+	markBegun := sync.OnceFunc(func() { close(begun) })
+	c.Progress = func(string) { markBegun() }
+	done := 0
+	c.Done = func(*result.Result) { done++ }
+	c.Start = func(args ...string) *exec.Cmd {
+		if args[1] == tasks[0].Path {
+			<-begun
+			return exec.Command("echo", `{"verdict": "failed"}`)
+		}
+		return exec.Command("sh", "-c", `while echo '{"progress": "fine"}'; do sleep 0.1; done`)
+	}
+
+	results, err := campaign.Run(t.Context(), c, tasks)
+
+	require.NoError(t, err)
+	require.Len(t, results, 1)
+	require.Equal(t, 1, done, "the second exploration is not reported")
 }
 
 func TestProgressStaysWithAFailingExploration(t *testing.T) {

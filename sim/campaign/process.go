@@ -69,6 +69,13 @@ func (s *supervisor) follow(ctx context.Context, lines <-chan *outputLine) {
 }
 
 func (s *supervisor) handleProgress(update progresstext.Update) {
+	// Kill an exploration whose result would be dropped, because an earlier task has ended the campaign. It could
+	// otherwise keep the user waiting for minutes.
+	if s.batch.explores() && !s.campaign.isWanted(s.batch) {
+		s.end.partial, s.end.dismissed = nil, true
+		s.stop.dismiss()
+		return
+	}
 	if update.Failure != nil {
 		s.end.partial = update.Failure
 	}
