@@ -10,11 +10,15 @@ import (
 )
 
 // startupTime is how long a simulated node may need after a restart until it serves searches, if the cluster has a
-// leader. It depends on when the leader next tries to reach the node, which it does at least this often.
+// leader and the network has [replayLatency]. It depends on when the leader next tries to reach the node.
 const startupTime = 260 * time.Millisecond
 
-// mayHaveStartedLate reports whether a run has more responses with 503 than the live cluster, and restarts a node.
-func (d *draft) mayHaveStartedLate(r *result.Result) bool {
+// maxPostponed is the most searches that a file may send later than they arrived. A postponed search can overlap one
+// that it did not overlap live, so more of them would make the file mispredict a lower limit.
+const maxPostponed = 3
+
+// mayHaveFoundNodeStarting reports whether a run has more responses with 503 than the live cluster, and restarts a node.
+func (d *draft) mayHaveFoundNodeStarting(r *result.Result) bool {
 	restarts := func(s scenario.Step) bool { return (s.Crash != nil || s.Leave != nil) && s.Lasting().For > 0 }
 	status503 := outcome.Metrics.Status503
 	return status503.Of(outcome.Of(r.Searches)) > status503.Of(d.live) && slices.ContainsFunc(d.file.Steps, restarts)
