@@ -21,7 +21,7 @@ type ending struct {
 	noise   bytes.Buffer // what the worker wrote to standard error
 
 	partial   *result.Result // what a stopped run or a failing exploration had found, or nil
-	dismissed bool           // whether the campaign killed the worker on purpose, after a result
+	dismissed bool           // whether the campaign killed the worker on purpose, since it needs no further result
 }
 
 // busy matches a goroutine of the simulation that is not blocked.

@@ -74,6 +74,7 @@ func (s *supervisor) handleProgress(update progresstext.Update) {
 	if s.batch.explores() && !s.campaign.isWanted(s.batch) {
 		s.end.partial, s.end.dismissed = nil, true
 		s.stop.dismiss()
+		s.campaign.finished <- finished{place: s.batch.place} // This lets other tasks show their progress again.
 		return
 	}
 	if update.Failure != nil {
