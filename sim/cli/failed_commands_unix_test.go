@@ -162,12 +162,12 @@ func TestKilledImportLeavesNoPartialTrace(t *testing.T) {
 	const searches = 50_000
 	dir := t.TempDir()
 	writeFiles(t, dir, map[string]string{"log.csv": logOfSearches(searches)})
-	runIn(t, dir, func(p *os.Process) {
-		defer p.Kill()
-		require.Eventually(t, func() bool {
+	runIn(t, dir, func(c *exec.Cmd) {
+		defer c.Process.Kill()
+		awaitWhileRunning(t, c, func() bool {
 			entries, _ := os.ReadDir(dir)
 			return len(entries) > 1
-		}, roundTimeout, time.Millisecond)
+		})
 	}, "import", "log.csv", "-o", "mine.yaml")
 
 	if trace, ok := treeOf(t, dir)["mine-requests.csv"]; ok {

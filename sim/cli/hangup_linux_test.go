@@ -11,7 +11,6 @@ import (
 	"strconv"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -45,10 +44,10 @@ func TestClosedTerminalKeepsTheReports(t *testing.T) {
 			}
 
 			require.NoError(t, c.Start())
-			require.Eventually(t, func() bool {
+			awaitWhileRunning(t, c, func() bool {
 				finished, _ := filepath.Glob(filepath.Join(dir, "out", "*", campaign.ResultFile)) // The pattern is valid.
 				return len(finished) > 1
-			}, 2*time.Minute, 10*time.Millisecond)
+			})
 			require.NoError(t, keyboard.Close())
 			err := c.Wait()
 

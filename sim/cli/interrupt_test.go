@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -32,10 +33,7 @@ func TestSignalEndsACommandThatIsReading(t *testing.T) {
 			path := filepath.Join(c.Dir, campaign.ResultFile)
 			require.NoError(t, unix.Mkfifo(path, 0o600))
 			require.NoError(t, c.Start())
-			// Opening the pipe waits until the command has opened its end.
-			pipe, err := os.OpenFile(path, os.O_WRONLY, 0)
-			require.NoError(t, err)
-			defer pipe.Close()
+			defer openOnceRead(t, c, path).Close()
 
 			signals := []os.Signal{syscall.SIGTERM, os.Interrupt}
 			require.NoError(t, c.Process.Signal(signals[i%len(signals)]))
@@ -55,16 +53,16 @@ func TestRepeatedInterruptLosesNoReport(t *testing.T) {
 	untilFarEnough(t, func(wait time.Duration) bool {
 		out := filepath.Join(t.TempDir(), "out")
 		var apart time.Duration
-		got := runIn(t, dir, func(p *os.Process) {
+		got := runIn(t, dir, func(c *exec.Cmd) {
 			hasHandlers := func() bool { // The command creates this directory after it has installed them.
 				_, err := os.Stat(out)
 				return err == nil
 			}
-			require.Eventually(t, hasHandlers, time.Minute, 10*time.Millisecond)
+			awaitWhileRunning(t, c, hasHandlers)
 			time.Sleep(wait)
 			first := time.Now()
 			for range 5 {
-				_ = p.Signal(os.Interrupt) // If the process has ended, its exit code says why.
+				_ = c.Process.Signal(os.Interrupt) // If the process has ended, its exit code says why.
 				time.Sleep(time.Millisecond)
 			}
 			apart = time.Since(first)
@@ -91,11 +89,16 @@ func TestSecondInterruptEndsTheCommand(t *testing.T) {
 	require.NoError(t, os.MkdirAll(folder, 0o777))
 	require.NoError(t, unix.Mkfifo(filepath.Join(folder, campaign.ResultFile), 0o600))
 	require.NoError(t, unix.Mkfifo(filepath.Join(folder, "t.csv"), 0o600))
-	got := runIn(t, dir, func(p *os.Process) {
-		_, err := os.ReadFile(filepath.Join(folder, campaign.ResultFile)) // This waits until the run is saved.
-		require.NoError(t, err)
+	result, err := os.OpenFile(filepath.Join(folder, campaign.ResultFile), os.O_RDONLY|unix.O_NONBLOCK, 0)
+	require.NoError(t, err)
+	defer result.Close()
+	got := runIn(t, dir, func(c *exec.Cmd) {
+		awaitWhileRunning(t, c, func() bool { // The command saves the run's result before the trace.
+			saved, _ := io.ReadAll(result)
+			return len(saved) > 0
+		})
 		go func() {
-			for p.Signal(os.Interrupt) == nil {
+			for c.Process.Signal(os.Interrupt) == nil {
 				time.Sleep(3 * sameInterrupt)
 			}
 		}()

@@ -2,15 +2,14 @@ package cli
 
 import (
 	"fmt"
-	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
@@ -62,22 +61,21 @@ func TestPasswordPromptRestoresTheTerminal(t *testing.T) {
 			c.Env = append(os.Environ(), passwordVariable+"=")
 			c.Stdin = terminal
 			c.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
-			stderr, err := c.StderrPipe()
-			require.NoError(t, err)
+			var printed strings.Builder
+			c.Stderr = &printed
 			require.NoError(t, c.Start())
-			require.Eventually(t, func() bool { return !echoes() }, time.Minute, 10*time.Millisecond)
+			awaitWhileRunning(t, c, func() bool { return !echoes() })
+			var err error
 			if test.keys == "" {
 				err = c.Process.Signal(syscall.SIGTERM)
 			} else {
 				_, err = keyboard.WriteString(test.keys)
 			}
 			require.NoError(t, err)
-			printed, err := io.ReadAll(stderr)
-			require.NoError(t, err)
 			require.Error(t, c.Wait())
 			require.Equal(t, test.code, c.ProcessState.ExitCode())
-			require.Regexp(t, "(?s)^password for admin: \n.*"+test.printed, string(printed))
-			require.NotContains(t, string(printed), "context canceled")
+			require.Regexp(t, "(?s)^password for admin: \n.*"+test.printed, printed.String())
+			require.NotContains(t, printed.String(), "context canceled")
 			require.True(t, echoes())
 		})
 	}
