@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -103,6 +104,23 @@ func TestCtlSuggestsCommandsThatReachTheSameCluster(t *testing.T) {
 	require.Contains(t, ctl(exitUsage, "burst m9"), "want one of m1, m2, or leader")
 	require.Contains(t, ctl(0, "pause m2 --format json"), `To end it, run: wlmsim ctl heal f6"`, "JSON does not depend on the flags")
 	require.Contains(t, ctl(exitUsage, "heal f99"), "want one of f6")
+}
+
+func TestVariableOfTheLiveTutorialServesBothUpAndCtl(t *testing.T) {
+	testenv.Slow(t)
+	page, err := os.ReadFile("../../docs/tutorial-live.md")
+	require.NoError(t, err)
+	export := regexp.MustCompile("`export WLMSIM_CONTROL=(.*?):9249`").FindStringSubmatch(string(page))
+	require.NotNil(t, export)
+
+	t.Setenv("WLMSIM_CONTROL", export[1]+":0") // The tutorial's port may be taken.
+	c := startControlled(t, "--nodes", "1")
+	port, found := strings.CutPrefix(c.Control, "http://127.0.0.1:")
+	require.True(t, found, "up has ignored the variable: %s", c.Control)
+
+	t.Setenv("WLMSIM_CONTROL", export[1]+":"+port)
+	code, _, errs := command("ctl", "status")
+	require.Zero(t, code, errs)
 }
 
 func TestCtlSuggestsNoCommandThroughTheNodeThatItKilled(t *testing.T) {
