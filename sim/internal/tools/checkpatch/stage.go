@@ -20,6 +20,7 @@ type stage struct {
 	build      []string   // runs first, unless it is nil
 	commands   [][]string // run concurrently
 	summarizes bool       // whether the stage's output is shown even if the stage passes
+	seeds      []string   // the variables, as NAME=VALUE, that a replay of one of its tests needs
 	advice     string     // how to repeat a failure that has neither a schedule nor a seed
 }
 
