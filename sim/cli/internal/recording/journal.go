@@ -31,7 +31,7 @@ type snapshot struct {
 
 	revision int // counts the changes that are worth saving
 	// stoppedEarly is true if recording stopped while the cluster kept running. Events that were in progress then
-	// have no end: a search lacks its response, and a fault its duration.
+	// have no end: a search lacks its response, and a fault its measured duration.
 	stoppedEarly bool
 
 	end    time.Duration   // when the snapshot was taken or, if that is earlier, when recording stopped
