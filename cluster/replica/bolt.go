@@ -161,8 +161,9 @@ func (f files) checkPresent() error {
 }
 
 var (
-	keyTerm     = []byte("CurrentTerm") // Raft stores its current term under this key.
-	keyChecksum = []byte("Snapshot")    // storeChecksum stores the newest snapshot's checksum under this key.
+	keyTerm     = []byte("CurrentTerm")  // Raft stores its current term under this key.
+	keyVoteTerm = []byte("LastVoteTerm") // Raft stores the term of its last vote under this key.
+	keyChecksum = []byte("Snapshot")     // storeChecksum stores the newest snapshot's checksum under this key.
 )
 
 // check returns an error if the newest snapshot, a log entry after it, or the stored term is damaged.

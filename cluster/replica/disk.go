@@ -166,12 +166,17 @@ func (d *disk) LastIndex() (uint64, error) {
 // getOptional returns the value of a key in the stable store, or nil if it has none.
 func (d *disk) getOptional(key []byte) ([]byte, error) {
 	value, err := d.Get(key)
+	return value, unlessNotFound(err)
+}
+
+// unlessNotFound returns an error of the stable store, or nil if it only says that a key is missing.
+func unlessNotFound(err error) error {
 	if err != nil && err.Error() == "not found" {
 		// The Bolt and in-memory stores share no sentinel error for a missing key, so the error's text
 		// is compared, as raft itself does.
-		return nil, nil
+		return nil
 	}
-	return value, err
+	return err
 }
 
 // Set implements [raft.StableStore].
