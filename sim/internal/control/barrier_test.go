@@ -105,6 +105,31 @@ func TestBarrierWaitsUntilEveryNodeCanUseTheSetup(t *testing.T) {
 	}
 }
 
+func TestFrozenNodeDoesNotHideTheOtherUnreadyNodes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := control.NewBarrier()
+		defer b.Close()
+		add := func(name string, respondsAfter time.Duration, ready bool) {
+			b.Add(name, &control.Instance{Call: func(ctx context.Context, _ control.Call) (*control.Report, error) {
+				select {
+				case <-time.After(respondsAfter):
+					return &control.Report{Ready: ready}, nil
+				case <-ctx.Done():
+					return nil, ctx.Err()
+				}
+			}})
+		}
+		add("m1", time.Hour, false)
+		add("m2", time.Second, true)
+		add("m3", time.Second, false)
+
+		lines := b.Unready()
+		require.Len(t, lines, 2)
+		require.Equal(t, "m1 did not say what it waits for: context deadline exceeded", lines[0])
+		require.Contains(t, lines[1], "m3 is not ready yet")
+	})
+}
+
 func TestClosingTheListenerOfABarrierEndsAccept(t *testing.T) {
 	plain, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
