@@ -25,7 +25,7 @@ func killDuringBootstrap(t *testing.T, dir string) {
 	store := replica.Bolt(filepath.Join(m1, "raft"))
 	var writes atomic.Int32
 	store.SetFault(func() error {
-		if writes.Add(1) > 1 {
+		if writes.Add(1) > 2 { // Raft stores term 0 when it starts, and term 1 when it bootstraps.
 			store.Freeze()
 		}
 		return nil
@@ -36,7 +36,7 @@ func killDuringBootstrap(t *testing.T, dir string) {
 		Name: "m1", ID: "AAAAAAAAAAAAAAAAAAAAAQ", Address: listener.Addr().String(), Listener: listener,
 		Store: store, Found: true, OnChange: func() {}, Log: slog.New(slog.DiscardHandler),
 	})
-	require.ErrorContains(t, err, "append configuration entry", "raft has stored its term, but not the entry")
+	require.ErrorContains(t, err, "append configuration entry")
 	require.NoError(t, os.WriteFile(filepath.Join(m1, "node.json"), []byte(`{"format": 3, "name": "m1",
 		"id": "AAAAAAAAAAAAAAAAAAAAAQ", "roles": ["cluster_manager", "data"], "raft": "", "gossip": ""}`), 0o600))
 }
