@@ -36,7 +36,7 @@ func TestAdminLocksDownACluster(t *testing.T) {
 	require.Contains(t, errs, "Unauthorized")
 
 	served := regexp.MustCompile(`[1-9]\d* served`)
-	require.Eventually(t, func() bool { return served.MatchString(c.log()) }, time.Minute, 100*time.Millisecond)
+	awaitWhileRunning(t, c.process, func() bool { return served.MatchString(c.log()) })
 	if runtime.GOOS == "linux" {
 		line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", c.Nodes[0].PID))
 		require.NoError(t, err)
