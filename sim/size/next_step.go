@@ -85,6 +85,10 @@ func (q *Question) sizedGroupThrottled() bool {
 	return slices.ContainsFunc(q.file.Groups, throttled)
 }
 
+// negligibleThrottling is the fraction of a group's searches that the real cluster may have throttled without making
+// its import misleading.
+const negligibleThrottling = 0.01
+
 // throttledShare returns the largest fraction of a sized group's searches that the real cluster throttled, as far
 // as the import knows.
 func (q *Question) throttledShare() (share float64) {
@@ -119,5 +123,5 @@ func (q *Question) throttledShare() (share float64) {
 // more than half of the percentage that the strictest goal allows.
 func (q *Question) throttlesTooManyForPolls() bool {
 	share := q.throttledShare()
-	return share > 0.01 || q.goals.any(func(g goal) bool { return g.boundsThrottling() && share > g.bound/2 })
+	return share > negligibleThrottling || q.goals.any(func(g goal) bool { return g.boundsThrottling() && share > g.bound/2 })
 }
