@@ -169,6 +169,14 @@ test('a limit shows who is refused under it', async (t) => {
   assert.match(await page.locator('h2').first().innerText(), /^With node_limit 1, mallory is throttled most/);
 });
 
+test('no row is highlighted if no limit is recommended', async (t) => {
+  const page = await open(t, 'unsized');
+  assert.equal(await page.locator('tr.best, tr.current').count(), 0);
+  await page.getByRole('link', { name: '1', exact: true }).click();
+  await drawn(page, '#line=1');
+  assert.match(await page.locator('h2').first().innerText(), /^With node_limit 1, /);
+});
+
 test('a chart raises or removes the limit when it changes, not at the next search', async (t) => {
   const page = await open(t, 'raised');
   const bySecond = 'timelineOf(1).then(({buckets}) => limitIn(buckets[0].limit, {bin: ns => Math.floor(ns / 1e9), bins: 13}))';
