@@ -18,10 +18,7 @@ func (all buckets) heldElsewhere(full string, hash uint64, coordinators []string
 	}
 	held := counts{}
 	for _, node := range coordinators {
-		held[node] = 0
-		for _, s := range all.sharesOf(bucketID{node: node, hash: hash}) {
-			held[node] += s.permits.Len()
-		}
+		held[node] = all.held(bucketID{node: node, hash: hash})
 	}
 	delete(held, full)
 	return held
