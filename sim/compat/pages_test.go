@@ -199,6 +199,7 @@ func TestThePages(t *testing.T) {
 		"count":   {"run", withHang, "--set", "expect=[load.checkout.throttled == 0]"},
 		"large":   {"run", file},
 		"size":    {"size", "scenarios/load/a-noisy-neighbour-stays-outside.yaml", "--set", "groups.portal.node_limit=1,3,30", "--goal", "quiet.refused < 2%"},
+		"missed":  {"size", "scenarios/load/a-noisy-neighbour-stays-outside.yaml", "--set", "groups.portal.node_limit=1,3", "--goal", "quiet.p95 < 1ms", "--seeds", "1..1"},
 		"unsized": {"size", "sim/size/testdata/under-a-limit.yaml", "--goal", "web.p95 < 300ms", "--seeds", "1..1"},
 	} {
 		write := command(t, wlmsim, append(args, "--out", filepath.Join(pages, kind))...)

@@ -169,6 +169,11 @@ test('a limit shows who is refused under it', async (t) => {
   assert.match(await page.locator('h2').first().innerText(), /^With node_limit 1, mallory is throttled most/);
 });
 
+test('the closest row is marked if no limit meets the goal', async (t) => {
+  const page = await open(t, 'missed');
+  assert.match(await page.locator('tr.best').innerText(), /\(closest\)/);
+});
+
 test('no row is highlighted if no limit is recommended', async (t) => {
   const page = await open(t, 'unsized');
   assert.equal(await page.locator('tr.best, tr.current').count(), 0);
