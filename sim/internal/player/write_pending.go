@@ -196,7 +196,7 @@ func (p *pendingWrites) undecidedLocked(w *write, t target, state *cluster.State
 }
 
 // usualCommitTime is more than a healthy cluster needs to commit a write. It bounds how long a later write waits
-// merely to avoid being sent twice; see [write.holdsBack].
+// merely to avoid being sent twice, or to stay behind a correction; see [write.holdsBack].
 const usualCommitTime = 250 * time.Millisecond
 
 // holdsBack reports whether a later write to the same target, with the request r, must wait for w.
@@ -211,11 +211,13 @@ func (w *write) holdsBack(later *write, r *writeRequest) bool {
 	// If either request has copied values from the cluster state, the commit of the other could make those values
 	// stale.
 	copies := w.sent.copiesState || r.copiesState
-	// The later write could overtake w in two cases. If w has to be sent again in another form, it goes to the
-	// back of the leader's queue. If w has had to wait, it may have been sent only just before the later write.
-	wouldOvertake := w.sent.mayNeedCorrection || w.waited
+	// The later write could overtake w in three cases. If w has to be sent again in another form, it goes to the
+	// back of the leader's queue. If w has just been sent again, it may not have reached that queue yet. If w has had
+	// to wait, it may have been sent only just before the later write.
+	isRecent := time.Since(w.sent.at) < usualCommitTime
+	wouldOvertake := w.sent.mayNeedCorrection || (w.sent.isCorrection && isRecent) || w.waited
 	// If the later write's form depends on w's outcome, a short wait for w's commit saves sending it twice.
-	savesCorrection := r.mayNeedCorrection && time.Since(w.sent.at) < usualCommitTime
+	savesCorrection := r.mayNeedCorrection && isRecent
 	return (copies || wouldOvertake || savesCorrection) && !sameWrite(w.step, later.step)
 }
 
