@@ -49,6 +49,36 @@ func logNaming(searches []realSearch, isNamed func(i int) bool) string {
 	return log.String()
 }
 
+// limitOnEveryNode naively finds the smallest limit that throttles under a percentage of the searches, if each one
+// whose node is not named needs a permit on every node. Unlike a rule with a threshold, that cannot jump at some share
+// of named searches.
+func limitOnEveryNode(searches []realSearch, isNamed func(i int) bool, percent int) int {
+	for limit := 1; ; limit++ {
+		ends, throttled := map[[2]string][]int{}, 0 // The key is a user and a node.
+		for i, s := range searches {
+			nodes := []string{"n0", "n1", "n2", "n3", "n4", "n5"}
+			if isNamed(i) {
+				nodes = []string{s.node}
+			}
+			isFull := func(node string) bool {
+				bucket := [2]string{s.user, node}
+				ends[bucket] = slices.DeleteFunc(ends[bucket], func(end int) bool { return end <= s.start })
+				return len(ends[bucket]) >= limit
+			}
+			if slices.ContainsFunc(nodes, isFull) {
+				throttled++
+				continue
+			}
+			for _, node := range nodes {
+				ends[[2]string{s.user, node}] = append(ends[[2]string{s.user, node}], s.start+s.took)
+			}
+		}
+		if 100*throttled < percent*len(searches) {
+			return limit
+		}
+	}
+}
+
 func TestLimitIsEnoughWhateverShareOfALogNamesItsNodes(t *testing.T) {
 	forGeneratedCases(t, 2, 20, func(t *testing.T, random *rand.Rand, _ claimCounts) {
 		truth := generateTraffic(random)
@@ -67,8 +97,9 @@ func TestLimitIsEnoughWhateverShareOfALogNamesItsNodes(t *testing.T) {
 
 		limits := map[int]int{}
 		for _, percent := range []int{0, 1, 10, 30, 49, 51, 70, 94, 96, 99, 100} {
-			log := logNaming(truth, func(i int) bool { return 100*ranks[i] < percent*len(truth) })
-			limit := number(t, answer(t, importWith(t, log, nil), o).Sizing.Recommended[0])
+			isNamed := func(i int) bool { return 100*ranks[i] < percent*len(truth) }
+			limit := number(t, answer(t, importWith(t, logNaming(truth, isNamed), nil), o).Sizing.Recommended[0])
+			require.Equal(t, limitOnEveryNode(truth, isNamed, 2), limit, "with %d%% named", percent)
 			require.Less(t, throttledPercent(truth, limit), 2.0, "limit %d with %d%% named", limit, percent)
 			require.LessOrEqual(t, limit, onOneNode, "with %d%% named", percent)
 			limits[percent] = limit
@@ -76,9 +107,6 @@ func TestLimitIsEnoughWhateverShareOfALogNamesItsNodes(t *testing.T) {
 		t.Logf("%s needs %d, and gets %v", o.Goals[0], needed, limits)
 		require.Equal(t, onOneNode, limits[0])
 		require.Equal(t, needed, limits[100])
-		for _, near := range [][2]int{{0, 1}, {49, 51}, {94, 96}, {99, 100}} {
-			require.InDelta(t, limits[near[0]], limits[near[1]], 1, "from %d%% to %d%% named", near[0], near[1])
-		}
 	})
 }
 
