@@ -23,7 +23,11 @@ const (
 //   - Some of its searches have no logged start time or duration.
 //   - The user compares a setting that is not a limit, such as the number of nodes.
 //   - A per-user limit, even that of another group, is being sized for several users that wlmsim import made up.
+//   - The real cluster's limit hides the need for it. The chart's line for the chosen limit would read as advice.
 func (e *explanation) concurrency() (charts []result.Concurrency) {
+	if e.throttlingHidesNeed() {
+		return nil
+	}
 	q, chosen := e.q, e.chosen()
 	for _, g := range chosen.file.Groups {
 		guessed := func(s sender) bool {
