@@ -43,6 +43,7 @@ func TestShrunkFilePassesOnceTheBugIsFixed(t *testing.T) {
 		{"fewer managers", "steps: [{at: 5s, leave: m3}]"},
 		{"fewer nodes", "cluster: {nodes: 3}\nsteps: [{at: 5s, crash: leader, disk: lost, for: 1s}]"},
 		{"without the join", "cluster: {nodes: 1}\nsteps: [{at: 0s, join: m2}, {at: 20s, leave: m1}]"},
+		{"without the rejoin", "cluster: {nodes: 2}\nsteps: [{at: 1s, leave: m1}, {at: 20s, join: m1}, {at: 50s, leave: m2}]"},
 		{"without the return", "cluster: {nodes: 1}\nsteps: [{at: 1s, leave: m1, for: 2s}]"},
 		{"closer together", `cluster: {nodes: 3}
 steps: [{at: 1s, crash: m2, disk: lost, for: 1s}, {at: 50s, crash: m3, disk: lost, for: 1s}]`},
@@ -90,6 +91,19 @@ func TestFileShrinksToOneManagerOnceNoStepTakesAVote(t *testing.T) {
   - {at: 20s, crash: m2, disk: lost, for: 1s}`, alwaysFails)
 	require.Equal(t, 1, small.Cluster.Managers)
 	require.Empty(t, small.Steps)
+}
+
+func TestLeaveOfADataNodeKeepsNoManager(t *testing.T) {
+	needsLeave := func(_ context.Context, f *scenario.File, seed uint64) (*result.Result, error) {
+		r := &result.Result{Profile: "3.10", Seed: seed}
+		if len(f.Steps) > 0 {
+			r.Add(result.Check{Result: check.Result{Name: "settles", Verdict: check.Failed}})
+		}
+		return r, nil
+	}
+	small := shrinkSettles(t, "cluster: {managers: 5, data: 4}\nsteps: [{at: 37s, leave: d4, for: 9s}]", needsLeave)
+	require.Equal(t, 1, small.Cluster.Managers)
+	require.Equal(t, 1, small.Cluster.Data)
 }
 
 func TestFileThatDestroysItsQuorumShrinksToThatStep(t *testing.T) {
