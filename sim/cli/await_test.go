@@ -21,15 +21,16 @@ func awaitWhileRunning(t testing.TB, c *exec.Cmd, holds func() bool) {
 func pollWhileRunning(c *exec.Cmd, holds func() bool) error {
 	for deadline := time.Now().Add(5 * time.Minute); ; time.Sleep(2 * time.Millisecond) {
 		// Look at the process first. The condition may have become true just before it exited.
-		isOver := isZombie(c.Process.Pid) || time.Now().After(deadline)
+		hasExited := isZombie(c.Process.Pid)
 		if holds() {
 			return nil
 		}
-		if isOver {
+		if hasExited || time.Now().After(deadline) {
 			_ = c.Process.Kill()      // It fails only if the process has ended.
 			c.WaitDelay = time.Second // The command's children may keep its output open.
 			_ = c.Wait()              // The message says how it has ended.
-			return fmt.Errorf("%v has ended (%v) while the test waited for it; its output:\n%s", c.Args, c.ProcessState, outputOf(c))
+			return fmt.Errorf("the test waited in vain for %v, which exited by itself: %v (%v); its output:\n%s",
+				c.Args, hasExited, c.ProcessState, outputOf(c))
 		}
 	}
 }

@@ -21,7 +21,8 @@ type localRequest struct {
 }
 
 // sawStep must be called with each step that begins a request for a node_limit permit, or can show that it was
-// denied. all has the permits that searches hold.
+// denied. all has the permits that searches hold. A granted request gets no such second step, because
+// [Tracker.acquire] removes it from l.pending.
 func (l *leaks) sawStep(e *probe.Event, all buckets) {
 	search := searchID{e.Node, e.Search}
 	if e.Step == probe.AcquireBegin {
