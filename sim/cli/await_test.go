@@ -29,8 +29,10 @@ func pollWhileRunning(c *exec.Cmd, holds func() bool) error {
 			_ = c.Process.Kill()      // It fails only if the process has ended.
 			c.WaitDelay = time.Second // The command's children may keep its output open.
 			_ = c.Wait()              // The message says how it has ended.
-			return fmt.Errorf("the test waited in vain for %v, which exited by itself: %v (%v); its output:\n%s",
-				c.Args, hasExited, c.ProcessState, outputOf(c))
+			if hasExited {
+				return fmt.Errorf("%v has ended too early (%v); its output:\n%s", c.Args, c.ProcessState, outputOf(c))
+			}
+			return fmt.Errorf("the test has waited for %v too long; its output:\n%s", c.Args, outputOf(c))
 		}
 	}
 }
