@@ -67,16 +67,26 @@ steps: [{at: 1s, crash: far-m1, disk: lost, for: 1s}]`},
 	}
 }
 
-// The delay stands for a search that hangs. The lost disk has nothing to do with that.
+// The planted bug makes every search hang, and the lost disk has nothing to do with that. The bug is a delay that the
+// runner adds. In the file, the shrinker would lower the delay until only some seeds fail, and the removal of the
+// crash would then depend on the seed.
 func TestHangBesideALostDiskShrinksToTheHang(t *testing.T) {
 	testenv.Slow(t)
-	small := shrinkSettles(t, `cluster: {nodes: 3, delays: {coordinator.merge: 9m..10m}}
-steps: [{at: 1s, crash: m2, disk: lost, for: 2s}, {at: 20s, search: s}]`, shrink.InProcess)
-	require.Len(t, small.Steps, 1)
-
-	cured, err := small.Changed(func(f *scenario.File) { f.Cluster.Delays = nil })
+	hang, err := scenario.Parse("hang", []byte("cluster: {delays: {coordinator.merge: 9m..10m}}"))
 	require.NoError(t, err)
-	requireVerdict(t, check.Passed, cured)
+	buggy := func(ctx context.Context, f *scenario.File, seed uint64) (*result.Result, error) {
+		hanging, err := f.Changed(func(f *scenario.File) { f.Cluster.Delays = hang.Cluster.Delays })
+		if err != nil {
+			return nil, err
+		}
+		return shrink.InProcess(ctx, hanging, seed)
+	}
+
+	small := shrinkSettles(t, `cluster: {nodes: 3}
+steps: [{at: 1s, crash: m2, disk: lost, for: 2s}, {at: 20s, search: s}]`, buggy)
+	require.Len(t, small.Steps, 1)
+	require.Equal(t, "search", small.Steps[0].Name())
+	requireVerdict(t, check.Passed, small)
 }
 
 func TestFileShrinksToOneManagerOnceNoStepTakesAVote(t *testing.T) {
