@@ -68,8 +68,8 @@ steps: [{at: 1s, crash: far-m1, disk: lost, for: 1s}]`},
 }
 
 // The planted bug makes every search hang, and the lost disk has nothing to do with that. The bug is a delay that the
-// runner adds. In the file, the shrinker would lower the delay until only some seeds fail, and the removal of the
-// crash would then depend on the seed.
+// runner adds. If the delay were in the file, the shrinker would lower it until only some seeds fail, and the removal
+// of the crash would then depend on the seed.
 func TestHangBesideALostDiskShrinksToTheHang(t *testing.T) {
 	testenv.Slow(t)
 	hang, err := scenario.Parse("hang", []byte("cluster: {delays: {coordinator.merge: 9m..10m}}"))
