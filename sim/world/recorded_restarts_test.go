@@ -82,6 +82,10 @@ func (s searchSeries) plan(until float64) (searches []replayedSearch) {
 			searches = append(searches, replayedSearch{sent: row.number(column), deadline: row.number("last_ended_s")})
 		}
 	}
+	// A row of one search has the same time in both columns. Send that search only once, because two at the same time
+	// have no order: the node can stop between their responses, and either one is then partial.
+	searches = slices.Compact(searches)
+
 	interval := 0.2
 	if s[0].number("shard_ms") > 0 {
 		interval = 0.7
