@@ -113,6 +113,8 @@ func (s *search) freeAbandoned(ctx context.Context, shards []wire.PlacedShard, i
 		var stop context.CancelFunc
 		ctx, stop = context.WithTimeout(context.WithoutCancel(ctx), freeCancelledTimeout)
 		defer stop()
+		// A node that stops must not wait, or its clients would learn of a crash a second late.
+		defer context.AfterFunc(s.coordinator.lifetime, stop)()
 	}
 	// An error is harmless: a reader context that is not freed expires after its keep-alive.
 	_, _ = s.free(ctx, planOf(shards), wire.Free, id)
