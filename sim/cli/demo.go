@@ -124,9 +124,7 @@ func withDemoCluster(ctx context.Context, use func(url string) error) error {
 	defer stop()
 	description, out := io.Pipe()
 	up := newUp(streams{out: out, err: io.Discard})
-	// Use OpenSearch's slower failure detection. With fast detection, a busy machine could cause an election, and
-	// so fail a write.
-	up.SetArgs([]string{"--http=127.0.0.1:0", "--format=json", "--allow-holds", "--failure-detection=opensearch"})
+	up.SetArgs([]string{"--http=127.0.0.1:0", "--format=json", "--allow-holds"})
 	up.SilenceErrors, up.SilenceUsage = true, true
 	stopped := make(chan error, 1)
 	go func() {

@@ -45,6 +45,10 @@ func migrate(s streams, paths []string, exploration bool) error {
 	case f.Exploration() != f:
 		safetext.Printf(s.err, "%s: the explore: block now needs a file of its own; print that with --explore\n", path)
 	}
+	// The output has no comments. Changed writes what they meant, such as a shrunk file's failure detection, as keys.
+	if f, err = f.Changed(func(*scenario.File) {}); err != nil {
+		return err
+	}
 	_, err = s.out.Write(scenario.Print(f))
 	return err
 }

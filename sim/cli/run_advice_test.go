@@ -41,7 +41,7 @@ steps: [{at: 500ms, pause: owner of g, for: 15s}]`
 				return strings.Join(strings.Fields(out), " ")
 			}
 
-			report := run(cluster + row.file)
+			report := run(cluster + "  failure_detection: fast\n" + row.file)
 			advice := regexp.MustCompile(row.note + `.*?(?:To simulate that, set|run it again with) (\S+ \S+) (\w+ \w+)`).FindStringSubmatch(report)
 			require.NotNil(t, advice, report)
 			require.Equal(t, "under cluster", advice[2])

@@ -55,6 +55,18 @@ func withCluster(t *testing.T, names string, configure func(*node.Config), test 
 	withClusterOnNetwork(t, netsim.Config{Seed: 1}, names, configure, test)
 }
 
+// withFastCluster is like [withCluster], but with fast failure detection. It is for tests of what only that
+// detection does: gossip declares nodes dead, and updates overlap, so that one can overtake another that is held.
+func withFastCluster(t *testing.T, names string, configure func(*node.Config), test func(*testCluster)) {
+	t.Helper()
+	withCluster(t, names, func(c *node.Config) {
+		c.FailureDetection = node.DetectFast
+		if configure != nil {
+			configure(c)
+		}
+	}, test)
+}
+
 // withClusterOnNetwork is like [withCluster], but also configures the simulated network.
 func withClusterOnNetwork(t *testing.T, network netsim.Config, names string, configure func(*node.Config), test func(*testCluster)) {
 	t.Helper()

@@ -162,7 +162,7 @@ func TestLeaderCrashDuringAnUpdateLeavesTheOutcomeUnknown(t *testing.T) {
 // A leader whose handlers are all busy rejects a forwarded update, and never applies it.
 func TestBusyLeaderRejectsAnUpdateWithoutApplyingIt(t *testing.T) {
 	const maxHandlers = 4
-	withCluster(t, "m1 m2 m3", func(c *node.Config) { c.Gossip.Bounds = gossip.Bounds{Handled: maxHandlers} }, func(tc *testCluster) {
+	withFastCluster(t, "m1 m2 m3", func(c *node.Config) { c.Gossip.Bounds = gossip.Bounds{Handled: maxHandlers} }, func(tc *testCluster) {
 		leader, follower := tc.leader(), tc.follower()
 		tc.holdStep(leader, probe.ClusterProposed, probe.Filter{})
 		errs := make(chan error, maxHandlers)

@@ -133,10 +133,14 @@ func TestLeaderStopsWaitingForAStuckFollowerEarly(t *testing.T) {
 		{"the leader is partitioned", func(tc *testCluster, leader, _ string) {
 			_, err := tc.net.Partition([]string{leader}, slices.DeleteFunc(slices.Clone(tc.names), func(n string) bool { return n == leader }))
 			require.NoError(tc.t, err)
-		}, 5 * time.Second, false, cluster.OutcomeUnknown},
+		}, 35 * time.Second, false, cluster.OutcomeUnknown},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			withCluster(t, "m1 m2 m3", publicationOrder(wlm.PublicationManagerLast), func(tc *testCluster) {
+			configure := func(c *node.Config) {
+				c.Switches.Publication = wlm.PublicationManagerLast
+				c.Settings.Persistent[cluster.SettingPublishTimeout] = new("90s") // longer than a partitioned leader stays in office
+			}
+			withCluster(t, "m1 m2 m3", configure, func(tc *testCluster) {
 				leader, stuck, healthy := tc.leaderAndFollowers()
 				tc.holdStep(stuck, probe.ApplierReceived, probe.Filter{})
 				pending := tc.startCreateGroup(healthy, "late", 1)
@@ -166,7 +170,7 @@ func TestLeaderStopsWaitingForAStuckFollowerEarly(t *testing.T) {
 // Each version's publish timeout starts when Raft delivers it. So a stuck member delays five updates
 // by 30 seconds each, and the delays do not add up.
 func TestPublishTimeoutsOfSuccessiveVersionsOverlap(t *testing.T) {
-	withCluster(t, "m1 m2 m3", publicationOrder(wlm.PublicationManagerLast), func(tc *testCluster) {
+	withFastCluster(t, "m1 m2 m3", publicationOrder(wlm.PublicationManagerLast), func(tc *testCluster) {
 		leader, stuck, healthy := tc.leaderAndFollowers()
 		tc.holdStep(stuck, probe.ApplierReceived, probe.Filter{})
 		var results []<-chan createResult

@@ -1,4 +1,3 @@
-cluster: {failure_detection: opensearch}   # nodes fail as they do in OpenSearch
 groups: {g: {node_limit: 1}}               # one concurrent search per node
 steps:                         # at: time since the start; takes: time per shard
   - {at: 1s, search: a, group: g, takes: 3s, expect: 200}   # a holds the permit

@@ -102,7 +102,7 @@ steps:
   - {at: 10s, end: slow}
   - {at: 11s, put_group: b, expect: took < 1s}
   - {at: 20s, delay: gossip, node: d1, id: starved}
-  - {at: 21s, search: during, timeout: 1s, expect: "shards.failed_nodes == [d1]"}
+  - {at: 21s, search: during, expect: [200, took > 1500ms]}
   - {at: 23s, end: starved}
   - {at: 30s, search: after, expect: shards.failed == 0}
 `,

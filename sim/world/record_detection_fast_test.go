@@ -68,7 +68,7 @@ steps: [%s]`, row.detection, row.load, row.steps))
 func TestCrashDoesNotExplainAPermitThatFastDetectionHasLeaked(t *testing.T) {
 	testenv.Slow(t)
 	r := run(t, `
-cluster: {managers: 1, data: 2, coordinators: 2}
+cluster: {failure_detection: fast, managers: 1, data: 2, coordinators: 2}
 groups: {g: {shared_limit: 2}}
 steps:
   - {at: 900ms, search: leaked, group: g, via: c1, takes: 300ms}

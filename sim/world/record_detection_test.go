@@ -213,7 +213,7 @@ steps:
 func TestTimelineNamesAHealthyMemberThatAPeerDrops(t *testing.T) {
 	testenv.Slow(t)
 	r := passesWithSeeds(t, `
-cluster: {managers: 1, data: 4, loss: 0.55}
+cluster: {failure_detection: fast, managers: 1, data: 4, loss: 0.55}
 steps: [{at: 10m, expect: state.m1.leader == "m1"}]`)
 	require.Regexp(t, `d\d dropped by a peer \(wlmsim's fast failure detection\)`, changesOf(r))
 }
@@ -222,7 +222,8 @@ steps: [{at: 10m, expect: state.m1.leader == "m1"}]`)
 func TestTimelineOmitsTheDropsThatAFaultExplains(t *testing.T) {
 	testenv.Slow(t)
 	for _, fault := range []string{"link: [d1, rest], loss: 1", "link: [d1, rest], latency: 4s", "pause: d1"} {
-		r := passesWithSeeds(t, fmt.Sprintf("steps: [{at: 1s, %s}, {at: 90s, expect: state.m1.members >= 5}]", fault))
+		r := passesWithSeeds(t, fmt.Sprintf(`cluster: {failure_detection: fast}
+steps: [{at: 1s, %s}, {at: 90s, expect: state.m1.members >= 5}]`, fault))
 		require.Equal(t, []string{"d1 removed from the cluster (wlmsim's fast failure detection)"}, changesOf(r)[1:], fault)
 	}
 }

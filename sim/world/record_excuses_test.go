@@ -240,12 +240,18 @@ func TestCorrectClustersPass(t *testing.T) {
 	}
 }
 
-func TestDelayThatStandsForAHangFailsSettles(t *testing.T) {
+func TestDelayThatStandsForAHangNeverPasses(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
-	r := run(t, fmt.Sprintf("cluster: {managers: 1, data: 1, delays: {%s: 5m}}\ngroups: {g: {node_limit: 1}}\nsteps: [{at: 0s, search: s}]",
-		probe.MapWriteBegin))
+	const text = "cluster: {managers: 1, data: 1, delays: {%s: 5m}%s}\ngroups: {g: {node_limit: 1}}\nsteps: [{at: 0s, search: s}]"
+	f, err := scenario.Parse("test.yaml", fmt.Appendf(nil, text, probe.MapWriteBegin, ""))
+	require.NoError(t, err)
+	_, err = world.Run(f, world.Options{})
+	require.ErrorContains(t, err, "counts as a hang")
+
+	// With fast detection, the creation of the group returns although the leader's listener hangs.
+	r := run(t, fmt.Sprintf(text, probe.MapWriteBegin, ", failure_detection: fast"))
 	unsettled := func(c result.Check) bool { return c.Name == string(scenario.Settles) && c.Verdict == check.Failed }
 	require.True(t, slices.ContainsFunc(r.Checks, unsettled))
 }

@@ -60,14 +60,14 @@ func TestClusterThatIsTooSlowToFormSaysWhy(t *testing.T) {
 		"nodes: 3, loss: 0.9":                  `lower the cluster's loss to 0.1, or set nodes: 1`,
 		"managers: 1, data: 1, latency: 2s":    `node d1 was not ready.*\nlikely cause: with a latency of up to 2s, nodes cannot join\nlower the cluster's latency to 1s`,
 	} {
-		f, err := scenario.Parse("test.yaml", []byte("cluster: {"+cluster+"}\nsteps: [{at: 1s, search: a}]"))
+		f, err := scenario.Parse("test.yaml", []byte("cluster: {failure_detection: fast, "+cluster+"}\nsteps: [{at: 1s, search: a}]"))
 		require.NoError(t, err)
 		_, err = world.Run(f, world.Options{})
 		require.Error(t, err, cluster)
 		require.Regexp(t, want, err.Error())
 	}
 
-	f, err := scenario.Parse("test.yaml", []byte("cluster: {latency: 1ms..160ms}\ngroups: {g: {shared_limit: 1}}\nsteps: [{at: 1s, search: a}]"))
+	f, err := scenario.Parse("test.yaml", []byte("cluster: {failure_detection: fast, latency: 1ms..160ms}\ngroups: {g: {shared_limit: 1}}\nsteps: [{at: 1s, search: a}]"))
 	require.NoError(t, err)
 	_, err = world.Run(f, world.Options{Profile: "reviewed"})
 	require.ErrorContains(t, err, "shared_limit")
@@ -79,10 +79,10 @@ func TestClusterThatCannotFormSoonNamesTheKey(t *testing.T) {
 	testenv.Slow(t)
 	const soon = `not ready within 2m[\d.]+s of starting.*\n`
 	for _, c := range []struct{ cluster, key, bad, want, advised string }{
-		{"managers: 3", "latency", "50m", soon + `.*up to 50m0s, nodes cannot join\nlower the cluster's latency to 150ms$`, "150ms"},
-		{"managers: 1", "latency", "50m", soon + `.*\nlower the cluster's latency to 1s$`, "1s"},
-		{"failure_detection: opensearch", "latency", "50m", soon + `.*\nlower the cluster's latency to 2s$`, "2s"},
-		{"managers: 3", "latency", "50s", `lower the cluster's latency to 150ms$`, "150ms"},
+		{"failure_detection: fast", "latency", "50m", soon + `.*up to 50m0s, nodes cannot join\nlower the cluster's latency to 150ms$`, "150ms"},
+		{"failure_detection: fast, managers: 1", "latency", "50m", soon + `.*\nlower the cluster's latency to 1s$`, "1s"},
+		{"managers: 3", "latency", "50m", soon + `.*\nlower the cluster's latency to 2s$`, "2s"},
+		{"failure_detection: fast", "latency", "50s", `lower the cluster's latency to 150ms$`, "150ms"},
 		{"managers: 1", "loss", "0.99", `with a loss of 0.99, nodes cannot join\nlower the cluster's loss to 0.1$`, "0.1"},
 		{"managers: 1", "delays", "{applier.notify: 5m}", `the cluster's delays .*\nlower it to less than 2m1\ds`, "{applier.notify: 2m}"},
 	} {

@@ -1,6 +1,7 @@
 package world
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -83,7 +84,17 @@ func (sc *scenarioCluster) awaitApplied() {
 // midway. create then waits for the outcome, and proposes the command again unless its object exists.
 func (inc *incarnation) create(c cluster.Command, exists func(*cluster.State) bool) error {
 	w := inc.m.w
-	_, err := inc.recorder.Propose(w.player.Context(), c)
+	ctx := w.player.Context()
+	if inc.m.cluster.stateDelays.hangs {
+		// The leader waits for its own listeners without a timeout. Waiting that long would hide the hang from the run.
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, SettleBound(inc.m.cluster.file))
+		defer cancel()
+	}
+	_, err := inc.recorder.Propose(ctx, c)
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return cluster.Errorf(cluster.OutcomeUnknown, "the leader has not applied it in time")
+	}
 	if cluster.KindOf(err) != cluster.OutcomeUnknown {
 		return err
 	}

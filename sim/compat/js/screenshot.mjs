@@ -20,7 +20,7 @@ load:
 const [wlmsim, executablePath, path] = process.argv.slice(2);
 const directory = mkdtempSync(join(tmpdir(), 'wlmsim-')), file = join(directory, 'load.yaml');
 writeFileSync(file, scenario);
-const flags = 'up --allow-faults --failure-detection opensearch --http 127.0.0.1:0 --format json --exit-with-parent'.split(' ');
+const flags = 'up --allow-faults --http 127.0.0.1:0 --format json --exit-with-parent'.split(' ');
 const up = spawn(wlmsim, [...flags, '--scenario', file], { stdio: ['ignore', 'pipe', 'inherit'] });
 const [cluster] = await once(up.stdout, 'data');
 const browser = await chromium.launch({ executablePath, args: ['--no-sandbox'] });

@@ -12,10 +12,8 @@ import (
 // since those warnings would bury the warning about a step that matters.
 func ignoredInRecording(f *scenario.File, k Key) (_ []result.Warning, handled bool) {
 	switch k.Path {
-	case "expect":
+	case "expect", "cluster.failure_detection":
 		return nil, true
-	case "cluster.failure_detection":
-		return nil, k.Value.String() == "fast"
 	case "steps":
 		return ignoredActions(f), true
 	}

@@ -7,7 +7,7 @@ import "time"
 func (g *generator) writeCalmCluster() {
 	t := &episodeWriter{generator: g}
 	limit := 1 + g.IntN(3)
-	g.printf("cluster: {managers: 1, data: 1, coordinators: 1}")
+	g.printf("cluster: {managers: 1, data: 1, coordinators: 1, failure_detection: fast}")
 	g.printf("groups:\n  fits: {node_limit: 4, shared_limit: 1}\n  moves: {shared_limit: %d, by: username}", limit)
 	g.printf("expect: [stats.fits.total_throttled == 0]\nsteps:")
 

@@ -18,7 +18,7 @@ func (g *generator) writeCrowd() {
 	}
 
 	// Group a has the large limit, and group crowd has a bucket per user. The dozens of groups are g0, g1 and so on.
-	g.printf("cluster: {managers: 1, data: 2, workers: 5000, indices: {logs: {}, %s}, %s}", otherIndices, aliases)
+	g.printf("cluster: {managers: 1, data: 2, workers: 5000, failure_detection: fast, indices: {logs: {}, %s}, %s}", otherIndices, aliases)
 	g.printf("groups:\n  a: {%s}\n  b: {}\n  crowd: {"+perUser+", by: username}",
 		g.limitsOf(capacity), pick(g, 1, 1, 2))
 	for i := range groups {

@@ -1,6 +1,7 @@
 package recording
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/sim/live"
+	"github.com/wlmsim/wlmsim/sim/node"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -21,7 +23,7 @@ const (
 // nodesOf describes the nodes that o starts.
 func nodesOf(o live.Options) (scenario.Cluster, error) {
 	c := scenario.Cluster{
-		FailureDetection: string(o.Node.FailureDetection),
+		FailureDetection: string(cmp.Or(o.Node.FailureDetection, node.DetectOpenSearch)),
 		Processors:       o.Node.Processors,
 		Workers:          o.Node.Workers,
 		Queue:            o.Node.Queue,

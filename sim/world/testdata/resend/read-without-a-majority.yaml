@@ -1,4 +1,5 @@
 about: A read of the groups ends after 30 s if no leader is elected.
+cluster: {failure_detection: fast}   # the default waits for a paused leader
 steps:
   - {at: 1s, lead: m1, allow_no_effect: true}
   - {at: 5s, pause: m1, for: 50s}

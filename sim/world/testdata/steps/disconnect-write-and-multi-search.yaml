@@ -7,7 +7,7 @@ steps:
   - {at: 1s, search: several, group: g, searches: 2, takes: 1m, expect: status == 0}
   - {at: 2s, end: write}
   - {at: 2s, end: several}
-  - {at: 5s, get_groups: seen, expect: "groups == [g, kept]"}
+  - {at: 5s, get_groups: seen, expect: "groups == [dropped, g, kept]"}   # a write outlives its client
   - {at: 5s, search: next, group: g, expect: 200}
 expect:
   - outcomes.m1.g.cancelled == 2
