@@ -1,7 +1,7 @@
 about: A node that has not yet learned that it owns a shared bucket throttles that bucket's searches, even on an idle cluster.
 # d2 crashes, so its buckets move to d1, which receives the new cluster state late. Until it
 # does, their users, about half of all, are throttled.
-cluster: {data: 2, failure_detection: opensearch, settings: {cluster.publish.timeout: 2s}}
+cluster: {data: 2, settings: {cluster.publish.timeout: 2s}}
 groups:
   g: {shared_limit: 1, by: username}
 load:

@@ -1,7 +1,6 @@
 about: A paused owner that is also the leader must be replaced before it can be removed, so its buckets are throttled for 65 s.
 cluster:
   nodes: 3   # as in wlmsim up: each is a manager and a data node
-  failure_detection: opensearch
   indices: {logs: {}, other: {}}
   placement: balanced   # the only shard of other is on m2
 groups: {g: {shared_limit: 2, by: username}}

@@ -1,5 +1,5 @@
 about: A paused owner's buckets are throttled until its removal after 33 s, and again when it resumes and grants permits that nobody waits for.
-cluster: {failure_detection: opensearch}   # the only shard is on d1
+# The only shard is on d1.
 groups: {g: {shared_limit: 2, by: username}}
 load:
   users: {users: 40, every: 200ms, group: g, via: m1, for: 65s}   # d3 owns about a third of their buckets

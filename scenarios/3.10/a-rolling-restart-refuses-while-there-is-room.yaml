@@ -1,6 +1,6 @@
 about: During a rolling restart, searches whose shared bucket was on the stopped node are throttled far below their limit.
 # Each of 30 users is allowed 10 concurrent searches and runs at most one.
-cluster: {failure_detection: opensearch, latency: 10ms..20ms}   # so that a removal takes long enough to meet searches
+cluster: {latency: 10ms..20ms}   # so that a removal takes long enough to meet searches
 groups: {g: {shared_limit: 10, by: username}}
 load:
   users: {users: 30, clients: 30, think: 100ms, group: g, via: m1, from: 8s, for: 15s}

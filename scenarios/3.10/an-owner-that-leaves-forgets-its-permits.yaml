@@ -1,6 +1,5 @@
 about: When a shared bucket's owner crashes, the new owner starts from zero, so up to twice the limit can run.
 # Each user is limited to one search. Users whose bucket was on d3 can start a second after the crash.
-cluster: {failure_detection: opensearch}
 groups:
   g: {shared_limit: 1, by: username}
 load:

@@ -1,6 +1,5 @@
 about: A partitioned node's shared permits are granted to other searches while its own are still running.
 cluster:
-  failure_detection: opensearch
   indices: {logs: {shards: 3}, local: {shards: 1}}   # the only shard of "local" is on d1
 groups: {g: {shared_limit: 1}}
 steps:

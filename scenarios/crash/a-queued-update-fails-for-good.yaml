@@ -1,5 +1,4 @@
 about: Without a majority, only the update that was being published can still take effect after its 503.
-cluster: {failure_detection: opensearch}
 groups: {web: {node_limit: 10}, export: {node_limit: 10}}
 load:
   export: {group: export, via: d1, burst: 5, takes: 500ms, from: 90s}

@@ -1,5 +1,5 @@
-about: With opensearch failure detection, an update is sent again if its leader dies, and can overwrite a later one.
-cluster: {failure_detection: opensearch, data: 2}
+about: An update is sent again if its leader dies, and can overwrite a later one.
+cluster: {data: 2}
 groups:
   g: {node_limit: 9}
 steps:

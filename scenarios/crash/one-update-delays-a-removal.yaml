@@ -1,5 +1,5 @@
 about: One update during a pause keeps the node in the cluster, and the permits of hung searches held, until its publication ends.
-cluster: {failure_detection: opensearch, indices: {logs: {shards: 3, replicas: 1}}}
+cluster: {indices: {logs: {shards: 3, replicas: 1}}}
 groups: {web: {node_limit: 1}, export: {node_limit: 10}}
 load:
   web: {group: web, via: d1, every: 500ms, for: 75s}

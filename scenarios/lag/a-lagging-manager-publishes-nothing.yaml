@@ -1,5 +1,4 @@
 about: While the cluster manager's own listener is held, its update does not return, and no other begins.
-cluster: {failure_detection: opensearch}
 groups: {web: {node_limit: 10}, export: {node_limit: 10}}
 load:
   export: {group: export, via: d1, burst: 5, every: 1s, takes: 500ms, from: 13s, for: 50s}

@@ -1,5 +1,4 @@
 about: A setting that has waited 30 s behind other updates fails with 503, and is never applied.
-cluster: {failure_detection: opensearch}
 groups: {web: {node_limit: 1}}
 load:
   web: {group: web, via: d1, burst: 5, every: 1s, takes: 500ms, from: 15s, for: 45s}

@@ -1,5 +1,4 @@
 about: While one node lags, a second update reaches no node until the first publication has timed out.
-cluster: {failure_detection: opensearch}
 groups: {web: {node_limit: 10}, export: {node_limit: 10}}
 load:
   export: {group: export, via: d1, burst: 5, every: 1s, takes: 500ms, from: 13s, for: 40s}

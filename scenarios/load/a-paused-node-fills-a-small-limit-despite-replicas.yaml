@@ -1,5 +1,5 @@
 about: Replica selection avoids a paused data node only once a few searches wait for it, and those can fill a small limit.
-cluster: {coordinators: 2, failure_detection: opensearch, indices: {logs: {shards: 3, replicas: 1, takes: 20ms}}}
+cluster: {coordinators: 2, indices: {logs: {shards: 3, replicas: 1, takes: 20ms}}}
 groups: {small: {node_limit: 1}, large: {node_limit: 10}}
 load:   # each coordinator selects replicas by its own searches
   small: {group: small, via: c1, every: 200ms, for: 13s}

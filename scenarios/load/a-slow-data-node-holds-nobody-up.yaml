@@ -1,6 +1,5 @@
 about: Searches that skip an unresponsive data node are unaffected, but one that needs it holds its permit despite its timeout.
 cluster:
-  failure_detection: opensearch
   indices: {wide: {shards: 3}, narrow: {}}             # "wide" is on d1, d2 and d3; "narrow" only on d1
 groups: {g: {node_limit: 1, by: username}}
 steps:

@@ -1,5 +1,5 @@
 about: Searches wait for a paused data node and hold their permits, despite a timeout or a client that has given up.
-cluster: {coordinators: 1, failure_detection: opensearch, indices: {logs: {shards: 3, takes: 20ms}}}
+cluster: {coordinators: 1, indices: {logs: {shards: 3, takes: 20ms}}}
 groups: {a: {node_limit: 8}, b: {node_limit: 8}, c: {node_limit: 8}}
 load:
   plain: {group: a, every: 200ms, for: 15s}

@@ -1,6 +1,8 @@
 about: While one node's gossip keeps stalling, two other nodes keep serving every search, and never miss more than one member.
 # Nothing here shows that d3 suspects a node. For that, see regression/a-returning-node-accuses-healthy-ones.yaml.
-cluster: {indices: {logs: {shards: 2}}}   # one shard each on d1 and d2
+cluster:
+  failure_detection: fast        # with this, gossip decides which nodes are dead
+  indices: {logs: {shards: 2}}   # one shard each on d1 and d2
 groups:
   g: {node_limit: 3}
 load:   # a search fails if d1 or d2 considers the other dead

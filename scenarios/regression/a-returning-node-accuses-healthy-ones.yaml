@@ -1,5 +1,5 @@
-about: Nodes that return from a partition do not make the healthy data nodes drop each other.
-cluster: {data: 6, coordinators: 2, indices: {logs: {shards: 6, takes: 500ms}}}
+about: With fast failure detection, nodes that return from a partition do not make the healthy data nodes drop each other.
+cluster: {failure_detection: fast, data: 6, coordinators: 2, indices: {logs: {shards: 6, takes: 500ms}}}
 load: {web: {via: data, every: 250ms, for: 2m}}
 steps:
   # Neither coordinator has shards or gets searches. Each returns with suspicions of the other nodes.

@@ -1,5 +1,5 @@
 about: Unlike OpenSearch, fast failure detection ends a cancelled search if the node with its queued shard stops responding.
-cluster: {managers: 1, data: 1, workers: 1, indices: {logs: {shards: 1}, gone: {}}}
+cluster: {failure_detection: fast, managers: 1, data: 1, workers: 1, indices: {logs: {shards: 1}, gone: {}}}
 groups: {g: {node_limit: 1}}
 steps:
   - {at: 0s, delete_index: gone, expect: 200}
