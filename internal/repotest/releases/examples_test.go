@@ -23,7 +23,14 @@ func TestLatestExamplesStillPass(t *testing.T) {
 
 	for _, name := range changedExamples(t, released, filepath.Join(current.Checkout, "scenarios")) {
 		t.Run(name, func(t *testing.T) {
-			out, err := exec.Command(current.Binary, "run", "--fail-on-warning", filepath.Join(released, name)).CombinedOutput()
+			path := filepath.Join(released, name)
+			args := []string{"run", "--fail-on-warning", path}
+			f, err := scenario.Read(path)
+			require.NoError(t, err)
+			if latestRelease(t) == lastWithFastDefault && f.Cluster.FailureDetection == "" {
+				args = append(args, "--set", "cluster.failure_detection=fast") // This is the changelog's upgrade step.
+			}
+			out, err := exec.Command(current.Binary, args...).CombinedOutput()
 			require.NoError(t, err, "%s", out)
 		})
 	}
