@@ -217,11 +217,7 @@ func TestHealthWaitsForAStatusOrANumberOfNodes(t *testing.T) {
 		w := newWorld(t)
 		w.cluster.leader = ""
 		began := time.Now()
-		time.AfterFunc(3*time.Second, func() {
-			w.cluster.mu.Lock()
-			defer w.cluster.mu.Unlock()
-			w.cluster.leader = "m1"
-		})
+		w.cluster.electAfter(3 * time.Second)
 
 		r := w.doConcurrently(http.MethodGet, "/_cluster/health?wait_for_status=green&wait_for_nodes=%3E%3D2", "")
 		require.Equal(t, http.StatusOK, r.Code, r.Body)
@@ -232,6 +228,50 @@ func TestHealthWaitsForAStatusOrANumberOfNodes(t *testing.T) {
 		require.Equal(t, http.StatusRequestTimeout, r.Code)
 		require.Contains(t, r.Body.String(), `"timed_out":true`)
 		require.InDelta(t, 5*time.Second, time.Since(began), float64(100*time.Millisecond))
+	})
+}
+
+func TestHealthWaitsForAClusterManager(t *testing.T) {
+	const never = time.Hour
+	for _, row := range []struct {
+		name, query string
+		elected     time.Duration
+		status      int
+		took        time.Duration
+	}{
+		{"default wait", "", never, 503, 30 * time.Second},
+		{"timeout sets the wait", "timeout=2s&wait_for_status=yellow", never, 503, 2 * time.Second},
+		{"shorter wait", "cluster_manager_timeout=1s", never, 503, time.Second},
+		{"longer wait", "timeout=1s&master_timeout=5s", never, 503, 5 * time.Second},
+		{"local", "local=true", never, 200, 0},
+		{"local with a condition", "local=true&wait_for_status=green&timeout=1s", never, 408, time.Second},
+		{"invalid request", "wait_for_status=blue", never, 400, 0},
+		{"election", "", 3 * time.Second, 200, 3 * time.Second},
+		{"condition outlasts the wait", "cluster_manager_timeout=2s&timeout=9s&wait_for_nodes=3", time.Second, 408, 9 * time.Second},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w := newWorld(t)
+				w.cluster.leader = ""
+				defer w.cluster.electAfter(row.elected).Stop()
+				began := time.Now()
+
+				r := w.doConcurrently(http.MethodGet, "/_cluster/health?"+row.query, "")
+
+				require.Equal(t, row.status, r.Code, r.Body)
+				require.InDelta(t, row.took, time.Since(began), float64(100*time.Millisecond))
+				require.Empty(t, r.Header().Values("Warning"))
+			})
+		})
+	}
+}
+
+// electAfter makes m1 the leader after a delay.
+func (f *fakeCluster) electAfter(delay time.Duration) *time.Timer {
+	return time.AfterFunc(delay, func() {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		f.leader = "m1"
 	})
 }
 
