@@ -3,6 +3,7 @@ package coordinator_test
 import (
 	"context"
 	"errors"
+	"slices"
 	"testing"
 	"time"
 
@@ -29,6 +30,27 @@ func newReplicatedWorld(t *testing.T, failing *[]string, o options) *world {
 	w := newWorld(t, o)
 	w.apply(&cluster.CreateIndex{Name: "copied", Shards: 3, Replicas: 1, ServiceTime: cluster.ServiceTime{Distribution: cluster.Constant, Mean: 10 * time.Millisecond}})
 	return w
+}
+
+func TestShardIsUnavailableOnlyIfAllItsNodesAreRemoved(t *testing.T) {
+	s := cluster.Empty()
+	for _, command := range []cluster.Command{
+		&cluster.PutNode{Node: cluster.Node{Name: "d1", ID: "1", Roles: []cluster.Role{cluster.Data}}},
+		&cluster.PutNode{Node: cluster.Node{Name: "d2", ID: "2", Roles: []cluster.Role{cluster.Data}}},
+		&cluster.CreateIndex{Name: "logs", UUID: "l", Shards: 1, Replicas: 1},
+	} {
+		var err error
+		s, err = cluster.Apply(s, command)
+		require.NoError(t, err)
+	}
+
+	for _, removed := range [][]string{nil, {"d1"}, {"d2"}, {"d1", "d2"}} {
+		c := coordinator.New(coordinator.Config{Removed: func(node string) bool { return slices.Contains(removed, node) }})
+		defer c.Close()
+		shards, _, err := c.Locate(s, &coordinator.Request{Index: "logs"})
+		require.NoError(t, err)
+		require.Equal(t, len(removed) == 2, shards[0].Unavailable, "removed: %v", removed)
+	}
 }
 
 func TestAShardThatFailsIsSearchedOnTheNodeWithItsReplica(t *testing.T) {

@@ -25,7 +25,6 @@ func (s *search) runDFS(ctx context.Context, p *plan) (*plan, error) {
 	results, failures := collectResults(calls)
 	next := planOf(placedShards(results))
 	next.totalShards = p.totalShards
-	next.missing = append(failures, p.missing...)
-	sortFailures(next.missing)
+	next.missing = p.allFailures(failures)
 	return next, phaseError(phaseDFS, len(results), next.missing, s.allowsPartial())
 }

@@ -98,6 +98,10 @@ func failureOf(node string, err error) *cluster.Error {
 	return cluster.Errorf(wire.NodeNotConnected, "[%s] %v", node, err)
 }
 
+func shardFailureOn(node string, shard wire.ShardID, err *cluster.Error) ShardFailure {
+	return ShardFailure{Shard: shard.Shard, Index: shard.Index, Node: node, Error: err}
+}
+
 func sortFailures(failures []ShardFailure) {
 	slices.SortFunc(failures, func(a, b ShardFailure) int {
 		return cmp.Or(cmp.Compare(a.Index, b.Index), cmp.Compare(a.Shard, b.Shard))

@@ -70,8 +70,7 @@ func (s *search) openPoint(ctx context.Context, r *PointRequest) (*Point, error)
 	}
 
 	results, failures := collectResults(calls)
-	failures = append(failures, p.missing...)
-	sortFailures(failures)
+	failures = p.allFailures(failures)
 	if failure := phaseError(phaseOpenPoint, len(results), failures, r.AllowPartial); failure != nil {
 		s.freeAbandoned(ctx, placedShards(results), opening.Context)
 		return nil, failure

@@ -155,4 +155,7 @@ type ShardFailure struct {
 	Index          string `json:"index"`
 	Node           string `json:"node"`
 	*cluster.Error `json:"reason"`
+	// Unavailable is true if the shard had no usable copy when the search began: the nodes of its copies had been
+	// removed, or no copy matched the preference. OpenSearch counts such a shard neither as successful nor as failed.
+	Unavailable bool `json:"unavailable,omitzero"`
 }

@@ -188,6 +188,7 @@ func TestShardWithoutAMatchingCopyFails(t *testing.T) {
 			shards := requireCompleted(t, w.search(t.Context(), coordinator.Request{Preference: "_only_local", DFS: dfs})).Shards
 			require.Equal(t, coordinator.ShardSummary{Total: 6, Successful: 2, Failed: 4, Failures: shards.Failures}, shards)
 			require.Equal(t, coordinator.NoShardAvailable, shards.Failures[0].Kind)
+			require.True(t, shards.Failures[0].Unavailable)
 		}
 
 		w.inject(rejected().on(wire.Query).and(rejected().on(wire.DFS)).and(rejected().on(wire.OpenPoint)))

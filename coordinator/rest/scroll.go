@@ -209,7 +209,7 @@ func (c *call) openPoint() error {
 	// memory is short. The point in time is already open, and the client needs the ID in the response to
 	// close it.
 	c.mayHaveWritten = true
-	return c.reply(pointAnswer{p.ID, p.Shards, p.Created.UnixMilli()})
+	return c.reply(pointAnswer{p.ID, c.shardsAnswer(p.Shards), p.Created.UnixMilli()})
 }
 
 // openReader saves a snapshot of the stored documents that a new point in time covers, if there are any.

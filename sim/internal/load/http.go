@@ -35,6 +35,8 @@ func (m *Message) HTTP(ctx context.Context, nodeURL string) (*http.Request, erro
 			request.Header.Add(header, value)
 		}
 	}
+	// Steps, loads and bursts count every missing shard as failed, and name its node.
+	add(rest.HeaderListUnavailable, "true")
 	add("X-Opaque-Id", m.ID)
 	add(rest.HeaderGroup, m.Group)
 	add(rest.HeaderUser, url.PathEscape(m.User))

@@ -36,7 +36,7 @@ func (c *clients) send(url string, s search) {
 		body = fmt.Sprintf(`{"ext": {"wlmsim": {"service_time": "%dms"}}}`, s.takes.Milliseconds())
 	}
 	var response struct {
-		Shards struct{ Failed int } `json:"_shards"`
+		Shards struct{ Total, Successful int } `json:"_shards"`
 		Error  struct{ Reason string }
 	}
 	status, err := c.post(ctx, url+"/logs/_search", s.user, body, &response)
@@ -54,7 +54,7 @@ func (c *clients) send(url string, s search) {
 		c.seen[outcome{name: failed}]++
 	default:
 		c.seen[outcome{name: served}]++
-		c.seen[outcome{name: partial}] += min(1, response.Shards.Failed)
+		c.seen[outcome{name: partial}] += min(1, response.Shards.Total-response.Shards.Successful)
 	}
 }
 
