@@ -2,11 +2,10 @@ package cli
 
 import (
 	"bytes"
-	"os"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/wlmsim/wlmsim/sim/campaign"
 	"github.com/wlmsim/wlmsim/sim/internal/outfile"
@@ -35,8 +34,9 @@ func (o earlierOutput) isCopy(path string) bool {
 	}
 	// Releases up to 0.16.0 did not list their files. Such a copy counts if its directory still has the name that its
 	// result gives it, and is still in a directory of --out, unless it has evidently been edited.
+	folder := filepath.Dir(path)
 	return slices.ContainsFunc(outputDirsOf(path), func(dir string) bool { return o.isOut(dir) || hasReportPage(dir) }) &&
-		isNamedAfterResult(filepath.Dir(path)) && !isNewerThanResult(path)
+		isNamedAfterResult(folder) && outfile.SavedWith(path, filepath.Join(folder, campaign.ResultFile))
 }
 
 // isShrunk reports whether path is a file of --shrink that is still where it was written.
@@ -105,6 +105,15 @@ func hasReportPage(dir string) bool {
 	return bytes.Contains(readHead(filepath.Join(dir, "index.html"), 1024), []byte("<title>wlmsim</title>"))
 }
 
+// checkPageIsFree returns an error if the HTML report in a directory would replace a page that wlmsim did not write.
+func checkPageIsFree(dir string) error {
+	path := filepath.Join(dir, "index.html")
+	if len(readHead(path, 1)) > 0 && !hasReportPage(dir) {
+		return fmt.Errorf("--out would replace %s, which wlmsim did not write: move that file, or choose another directory", path)
+	}
+	return nil
+}
+
 // isNamedAfterResult reports whether a directory holds the result of one run, and has the name that --out gives it.
 func isNamedAfterResult(folder string) bool {
 	const maxResultBytes = 1 << 28
@@ -116,13 +125,4 @@ func isNamedAfterResult(folder string) bool {
 	former := *results[0]
 	former.Profile = "upstream"
 	return slices.Contains([]string{campaign.Folder("", results[0]), campaign.Folder("", &former)}, filepath.Base(folder))
-}
-
-// isNewerThanResult reports whether the copy at path has been saved again since its run's result was. A run writes
-// both within moments, and so does a tool that copies the directory.
-func isNewerThanResult(path string) bool {
-	const moments = 5 * time.Second
-	copied, copyErr := os.Stat(path)
-	result, resultErr := os.Stat(filepath.Join(filepath.Dir(path), campaign.ResultFile))
-	return copyErr == nil && resultErr == nil && copied.ModTime().Sub(result.ModTime()) > moments
 }

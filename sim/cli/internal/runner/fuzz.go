@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -195,7 +196,7 @@ func (z *fuzzer) runSeed(ctx context.Context, seed uint64) fuzzed {
 // save writes the scenario file of a test that did not pass to the --out directory.
 func (z *fuzzer) save(ctx context.Context, task campaign.Task, test Test, r *result.Result) fuzzed {
 	task.Out = z.Out
-	task.Path = filepath.Join(task.Out, test.Name)
+	task.Path = freePathFor(task, test)
 	r.File = task.Path
 	removeHistory(task.Out, r)
 	err := writeFileWithDirs(task.Path, test.Text)
@@ -208,6 +209,21 @@ func (z *fuzzer) save(ctx context.Context, task campaign.Task, test Test, r *res
 		_, err = z.runTask(ctx, task, test)
 	}
 	return fuzzed{task, r, err}
+}
+
+// freePathFor returns the path under --out at which to save a test. If saving the test under its own name would
+// replace a file with another text, which the user may have edited, the name gets a number, as in race-3.2.yaml.
+func freePathFor(task campaign.Task, test Test) string {
+	stem := filepath.Join(task.Out, strings.TrimSuffix(test.Name, ".yaml"))
+	task.Path = stem + ".yaml"
+	for i := 2; ; i++ {
+		there, err := os.ReadFile(task.Path)
+		isFree := err != nil || bytes.Equal(there, test.Text)
+		if isFree && checkFolders([]campaign.Task{task}) == nil {
+			return task.Path
+		}
+		task.Path = fmt.Sprintf("%s.%d.yaml", stem, i)
+	}
 }
 
 // runTask runs one generated test. If ctx is cancelled before the test has failed, it returns a nil
