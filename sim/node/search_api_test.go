@@ -105,7 +105,7 @@ func TestPreferenceAndRoutingChooseShards(t *testing.T) {
 		require.Equal(t, [3]int{2, 2, 0}, shards("?preference=_shards:0,4"))
 		require.Equal(t, [3]int{6, 6, 0}, shards("?preference=my-session"))
 		require.Equal(t, [3]int{6, 6, 0}, shards("?preference=_prefer_nodes:d2"))
-		require.Equal(t, [3]int{6, 3, 3}, shards("?preference=_only_local"))
+		require.Equal(t, [3]int{6, 3, 0}, shards("?preference=_only_local"))
 		require.Equal(t, [3]int{1, 1, 0}, shards("?preference=_shards:1%7C_only_nodes:d2"))
 		require.Equal(t, http.StatusServiceUnavailable, search("?preference=_replica").status)
 		r := search("?preference=_only_nodes:d2")
