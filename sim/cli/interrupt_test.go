@@ -80,7 +80,7 @@ func TestRepeatedInterruptLosesNoReport(t *testing.T) {
 	})
 }
 
-// The copy of the trace is a named pipe that nobody reads, so the command cannot end after the first Ctrl-C.
+// The list of copied traces is a named pipe that nobody opens, so the command cannot end after the first Ctrl-C.
 func TestSecondInterruptEndsTheCommand(t *testing.T) {
 	testenv.Slow(t)
 	dir := t.TempDir()
@@ -88,7 +88,7 @@ func TestSecondInterruptEndsTheCommand(t *testing.T) {
 	folder := filepath.Join(dir, "out", "a.3.10.0")
 	require.NoError(t, os.MkdirAll(folder, 0o777))
 	require.NoError(t, unix.Mkfifo(filepath.Join(folder, campaign.ResultFile), 0o600))
-	require.NoError(t, unix.Mkfifo(filepath.Join(folder, "t.csv"), 0o600))
+	require.NoError(t, unix.Mkfifo(filepath.Join(folder, "wlmsim-written.txt"), 0o600))
 	result, err := os.OpenFile(filepath.Join(folder, campaign.ResultFile), os.O_RDONLY|unix.O_NONBLOCK, 0)
 	require.NoError(t, err)
 	defer result.Close()
