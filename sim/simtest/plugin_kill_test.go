@@ -1,0 +1,50 @@
+package simtest_test
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/simtest"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// externalCount is a limiter of one bucket. Its count outlives the node, as if it were in a database.
+type externalCount struct{ held atomic.Int64 }
+
+func (l *externalCount) Acquire(_ context.Context, _ wlm.Bucket, limit int) (func(), bool) {
+	held := l.held.Load()
+	if held >= int64(limit) || !l.held.CompareAndSwap(held, held+1) {
+		return nil, false
+	}
+	return func() { l.held.Add(-1) }, true
+}
+
+// The manual says that a killed node releases its permits, and how a test can imitate a real crash.
+func TestRestoringTheCountsAfterAKillRevealsWhatACrashLeaves(t *testing.T) {
+	limiter := &externalCount{}
+	options := simtest.Options{
+		Scenario: "cluster: {managers: 1, data: 1}\ngroups: {g: {node_limit: 1}}",
+		Plugin: func(_ context.Context, node string) simtest.Plugin {
+			if node != "d1" {
+				return simtest.Plugin{}
+			}
+			return simtest.Plugin{Limiter: limiter}
+		},
+	}
+	var afterKill int64
+	r, _ := recorded(options, func(c *simtest.Cluster) {
+		c.Search(simtest.Search{Group: "g", Via: "d1", Takes: 20 * time.Second}).AwaitRunning()
+		before := limiter.held.Load()
+		c.Kill("d1")
+		time.Sleep(time.Second)
+		afterKill = limiter.held.Swap(before)
+		c.Start("d1")
+		c.Search(simtest.Search{Group: "g", Via: "d1"}).Wait()
+	})
+	require.Zero(t, afterKill)
+	require.Contains(t, r.text.String(), "permits_return")
+}
