@@ -1,6 +1,6 @@
 package scenario
 
-// Doubt is a guess that wlmsim import had to make because the log does not settle it, such as which loggers log
+// Doubt is a guess that a stored import rests on, because its log does not settle it, such as which loggers log
 // searches. It says whether a wrong guess would make the load too low or too high. The effect on a recommended
 // limit depends on the sizing goal, so wlmsim size supplies that part; see [Doubt.Describe].
 type Doubt struct {

@@ -97,7 +97,8 @@ func TestIngressLogsTheEnd(t *testing.T) {
 		log := read(t, `{"time":"1s","path":"/a/_search",`+times+"}", searchlog.Options{})
 		require.Equal(t, []any{searchlog.Nginx, 600 * ms}, []any{log.Format, log.Searches[0].Start})
 	}
-	log := read(t, `{"time":"1s","path":"/a/_search","duration":0.4}`+"\n"+`{"time":"2s","path":"/a/_search","request_time":4e-1}`, searchlog.Options{})
+	log := read(t, `{"time":"1s","path":"/a/_search","duration":0.4}`+"\n"+`{"time":"2s","path":"/a/_search","request_time":4e-1}`,
+		searchlog.Options{DurationUnit: "s"})
 	require.Equal(t, 600*ms, log.Searches[0].Start)
 }
 

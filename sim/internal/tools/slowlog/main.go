@@ -123,7 +123,7 @@ func verify(source string, d *survey.Draft) error {
 	}
 	fmt.Printf("\nimported from the %s\n", source)
 	d.Report(os.Stdout)
-	if len(d.File.Imported.Warnings)+len(d.File.Imported.Doubts) > 0 {
+	if len(d.File.Imported.Warnings) > 0 {
 		return fmt.Errorf("the import from the %s has warnings", source)
 	}
 	return nil
