@@ -41,6 +41,14 @@ func (e *Effect) Hit() {
 // WasHit reports whether the step took effect.
 func (e *Effect) WasHit() bool { return e.hit.Load() }
 
+// didNothing reports whether the step certainly had no effect. That leaves out a request that failed, and a step
+// that could not start, which are reported as such.
+func (e *Effect) didNothing() bool {
+	r := e.reasonsSoFar()
+	mayHaveActed := e.WasHit() || cmp.Or(r.partly, r.failure, r.unconfirmed, r.uncertain) != ""
+	return !mayHaveActed && (r.missed != "" || r.impossible == "")
+}
+
 // Miss records why the step had no effect this time. The reason is reported only if the step never
 // takes effect, that is, if [Effect.Hit] is never called.
 func (e *Effect) Miss(format string, args ...any) { e.note(&e.missed, fmt.Sprintf(format, args...)) }

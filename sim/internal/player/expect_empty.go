@@ -1,0 +1,67 @@
+package player
+
+import (
+	"slices"
+
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// fieldsOf429s are the fields of a load that count its 429s.
+var fieldsOf429s = []string{
+	"throttled", "throttled_share", "refused", "refused_share", "rejected", "status_429", "status_429_share",
+}
+
+// fieldsOfErrors are the fields of a load that show whether its searches ended in errors.
+var fieldsOfErrors = []string{"served", "failed", "status_other"}
+
+// idleLoad is a load that had no chance to be throttled.
+type idleLoad struct {
+	name string
+	why  string // as in "it sent no search"
+}
+
+// noteIfIdle records a load that had no chance to be throttled: it sent no search, all its searches failed, or they
+// all came before its group existed. A load with allow_no_effect is not recorded. Nor is one whose searches failed if
+// it has cancel_after, or if an expectation looks at those failures.
+func (l *Ledger) noteIfIdle(spec *scenario.Load, counts scenario.LoadAnswer, tooEarly bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	all := l.expressionsLocked()
+	errorsAreRead := slices.ContainsFunc(fieldsOfErrors, func(field string) bool { return reads(all, "load."+spec.Name+"."+field) })
+	switch {
+	case spec.AllowNoEffect:
+	case counts.Sent == 0:
+		l.idleLoads = append(l.idleLoads, idleLoad{spec.Name, "it sent no search"})
+	case tooEarly:
+		l.idleLoads = append(l.idleLoads, idleLoad{spec.Name, "it sent all its searches before group " + spec.Group + " existed"})
+	case counts.StatusOther == counts.Sent && spec.CancelAfter == 0 && !errorsAreRead:
+		l.idleLoads = append(l.idleLoads, idleLoad{spec.Name, "all its searches failed"})
+	}
+}
+
+// unlessLoadIsIdle returns an expectation's check, made inconclusive if the expectation is met and reads the 429s
+// of an [idleLoad].
+func (l *Ledger) unlessLoadIsIdle(c check.Result, program *scenario.Program) check.Result {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	for _, load := range l.idleLoads {
+		if slices.ContainsFunc(fieldsOf429s, func(field string) bool { return program.Reads("load." + load.name + "." + field) }) {
+			c = l.script.withoutPass(c, "this expectation checks nothing about the 429s of load "+load.name+", because "+load.why+
+				"; if that is intended, set allow_no_effect: true on the load")
+		}
+	}
+	return c
+}
+
+// withoutPass returns the check of an expectation that could not have failed, for the reason why. If the expectation
+// is met, its check becomes inconclusive. A file that wlmsim has saved keeps its verdicts.
+func (s *Script) withoutPass(c check.Result, why string) check.Result {
+	isMet := c.Verdict == check.Passed || c.Verdict == check.ExpectedFailure
+	if isMet && !s.file.Saved() {
+		c.Verdict, c.Message = check.Inconclusive, why
+	}
+	return c
+}
