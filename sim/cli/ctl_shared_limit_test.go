@@ -14,7 +14,7 @@ import (
 
 func TestCtlLimitSetsASharedLimit(t *testing.T) {
 	t.Parallel()
-	c := startControlled(t, "--nodes", "1", stableLeader)
+	c := startControlled(t, "--nodes", "1")
 	for _, row := range []struct{ arguments, want string }{
 		{"1 --shared-limit 5", `created group "g" with node_limit 1 and shared_limit 5 for the whole group`},
 		{"2", `group "g" has node_limit 2 and shared_limit 5 for the whole group`},
@@ -51,7 +51,7 @@ func TestCtlLimitSetsASharedLimit(t *testing.T) {
 
 func TestCtlLimitRejectsASharedLimitThatTheProfileLacks(t *testing.T) {
 	t.Parallel()
-	c := startControlled(t, "--nodes", "1", "--profile", "reviewed", stableLeader)
+	c := startControlled(t, "--nodes", "1", "--profile", "reviewed")
 	code, _, errs := c.try("limit g 1 --shared-limit 5")
 	require.Equal(t, exitUsage, code, errs)
 	require.Contains(t, errs, "shared_limit")

@@ -27,7 +27,7 @@ func (c *controlled) printed(line string) string {
 func TestLeftoverInjectedFailureIsShownAlsoAfterARestart(t *testing.T) {
 	t.Parallel()
 	const note = `An injected failure of kind "throttle" is in force`
-	flags := []string{"--nodes", "1", "--allow-faults", stableLeader, "--data-dir", t.TempDir()}
+	flags := []string{"--nodes", "1", "--allow-faults", "--data-dir", t.TempDir()}
 	c := startControlled(t, flags...)
 	require.NotContains(t, c.printed("status")+c.printed("heal"), "injected")
 	c.write(http.MethodPut, "/_wlmsim/throttle", "{}")
@@ -50,7 +50,7 @@ func TestLeftoverInjectedFailureIsShownAlsoAfterARestart(t *testing.T) {
 
 func TestBurstWarnsOfAnInjectedFailureThatItUsesUp(t *testing.T) {
 	t.Parallel()
-	c := startControlled(t, "--nodes", "1", stableLeader)
+	c := startControlled(t, "--nodes", "1")
 	c.write(http.MethodPut, "/_wlmsim/throttle", `{"next": 3}`)
 	_, out, errs := c.try("burst --takes 1ms")
 	require.Contains(t, out, "3 throttled")
@@ -59,7 +59,7 @@ func TestBurstWarnsOfAnInjectedFailureThatItUsesUp(t *testing.T) {
 
 func TestLogHasEachChangeOfAModeHoweverBrief(t *testing.T) {
 	t.Parallel()
-	c := startControlled(t, "--nodes", "1", stableLeader, "--processes")
+	c := startControlled(t, "--nodes", "1", "--processes")
 	c.printed("limit g 2")
 	setMode := func(mode string) {
 		c.write(http.MethodPut, "/_cluster/settings", `{"persistent": {"wlm.workload_group.mode": "`+mode+`"}}`)

@@ -137,7 +137,7 @@ func TestCtlBurstPrintsItsCountsAfterTheTimeout(t *testing.T) {
 func TestCtlBurstAcrossAPartitionSaysSoAndPrintsItsCountsAfterCtrlC(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
-	c := startControlled(t, "--allow-faults", stableLeader)
+	c := startControlled(t, "--allow-faults")
 	code, _, errs := c.try("limit g 2")
 	require.Zero(t, code, errs)
 	// The hold keeps the permits in use even if a slow machine lets m3 give up its peers first.

@@ -53,7 +53,7 @@ func TestFailedCommandLeavesItsDirectoryAsItWas(t *testing.T) {
 	t.Parallel()
 	dir, data := t.TempDir(), t.TempDir()
 	secrets := filepath.Join(dir, "secrets")
-	c := startControlled(t, "--nodes=1", "--coordinators=1", "--allow-faults", stableLeader,
+	c := startControlled(t, "--nodes=1", "--coordinators=1", "--allow-faults",
 		"--admin=admin", "--secure", secrets, "--data-dir", data)
 	c.login = []string{"--secure", secrets}
 	require.NoError(t, os.MkdirAll(filepath.Join(dir, "mine", "m2"), 0o700))

@@ -49,7 +49,7 @@ load: {web: {group: g, every: 20ms, for: 24s, takes: 100ms}}`})
 			}
 			page, err := os.ReadFile(filepath.Join(dir, "out", "index.html"))
 			if row.keepsPage {
-				require.Contains(t, string(page), "</html>")
+				require.Regexp(t, `</script>\s*$`, string(page))
 			} else {
 				require.ErrorIs(t, err, os.ErrNotExist)
 			}

@@ -25,7 +25,7 @@ func TestRestartedNodeRunsTheBinaryOfUp(t *testing.T) {
 	build := func() { require.NoError(t, exec.Command("cp", original, binary).Run()) }
 	build()
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
-	c := startControlled(t, "--processes", "--allow-faults", "--nodes", "1", stableLeader)
+	c := startControlled(t, "--processes", "--allow-faults", "--nodes", "1")
 	binaryOfUp, err := os.Stat(binary)
 	require.NoError(t, err)
 
@@ -48,7 +48,7 @@ func TestRestartedNodeRunsTheBinaryOfUp(t *testing.T) {
 }
 
 func TestPausedNodeEndsWithItsParent(t *testing.T) {
-	c := startControlled(t, "--processes", "--allow-faults", "--nodes", "1", stableLeader)
+	c := startControlled(t, "--processes", "--allow-faults", "--nodes", "1")
 	c.ctl("pause m1")
 	require.NoError(t, c.process.Process.Kill())
 	require.Error(t, c.process.Wait())

@@ -68,7 +68,7 @@ type upCost struct {
 }
 
 func (cost *upCost) measure(b *testing.B, throttled bool, path string) {
-	flags := []string{stableLeader}
+	var flags []string
 	if path != "" {
 		flags = append(flags, "--record", path)
 	}

@@ -76,7 +76,7 @@ func replayedOwners(t *testing.T, path string, set ...string) map[string]string 
 func TestReplayHasTheLiveOwnerOfEveryBucket(t *testing.T) {
 	t.Parallel()
 	dir, path := t.TempDir(), filepath.Join(t.TempDir(), "r.yaml")
-	c := startControlled(t, stableLeader, "--data-dir", dir, "--record", path)
+	c := startControlled(t, "--data-dir", dir, "--record", path)
 	byUser := c.liveOwners(c.limit("g", "0 --shared-limit 100 --by username"))
 	c.interrupt()
 
@@ -86,7 +86,7 @@ func TestReplayHasTheLiveOwnerOfEveryBucket(t *testing.T) {
 	require.NotEqual(t, byUser, replayedOwners(t, path, "group_ids={}"), "without the key, the seed chooses the owners")
 
 	// Make a fix live, on the same cluster, that gives the group other buckets.
-	c = startControlled(t, stableLeader, "--data-dir", dir)
+	c = startControlled(t, "--data-dir", dir)
 	byRole := map[string]string{}
 	for role, owner := range c.liveOwners(c.limit("g", "0 --shared-limit 100 --by role")) {
 		byRole[strings.Replace(role, "role", "user", 1)] = owner

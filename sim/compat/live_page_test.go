@@ -17,7 +17,7 @@ func TestLivePage(t *testing.T) {
 	// A write stays pending during the accessibility checks, which can take longer than the default timeout.
 	c := up(t, "--allow-faults", "--processes", "--setting", "cluster.publish.timeout=10m")
 	submitted := up(t, "--allow-faults", "--nodes", "1", "--profile", "submitted")
-	queueing := up(t, "--allow-faults", "--failure-detection", "opensearch")
+	queueing := up(t, "--allow-faults")
 	file := filepath.Join(t.TempDir(), "load.yaml")
 	require.NoError(t, os.WriteFile(file, []byte("cluster: {managers: 1, data: 6}\nload: {victim: {via: d2, every: 200ms, for: 1h}}"), 0o666))
 	loaded := up(t, "--allow-faults", "--scenario", file)

@@ -33,6 +33,9 @@ load: {web: {group: g, from: 1s, every: 100ms, for: 1s}}`))
 	r, err := world.RunTampered(f, world.Options{Seed: &seed}, nil, func(c *node.Config) {
 		recorder := c.Hooks[0]
 		c.Hooks[0] = probe.Observer(func(e probe.Event) {
+			if e.Step == probe.Rejected {
+				e.Held = e.Limit // The built-in limiter reports its count, which a plugin's does not.
+			}
 			if e.Step != probe.Released {
 				recorder.Reach(e)
 			}
