@@ -2,6 +2,7 @@ package world_test
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -14,6 +15,24 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/sim/world"
 )
+
+// forEachCase runs a subtest for each scenario file in a directory. A file that names no failure detection runs
+// under both, because a fault of a few seconds removes a node only under fast detection.
+func forEachCase(t *testing.T, dir string, test func(t *testing.T, f *scenario.File)) {
+	paths, err := filepath.Glob(filepath.Join(dir, "*.yaml"))
+	require.NoError(t, err)
+	require.NotEmpty(t, paths)
+	for _, path := range paths {
+		f, err := scenario.Read(path)
+		require.NoError(t, err)
+		t.Run(filepath.Base(path), func(t *testing.T) { test(t, f) })
+		if f.Cluster.FailureDetection == "" && !f.Saved() {
+			fast, err := scenario.Read(path, "cluster.failure_detection=fast")
+			require.NoError(t, err)
+			t.Run(filepath.Base(path)+", fast", func(t *testing.T) { test(t, fast) })
+		}
+	}
+}
 
 // passesWithSeeds runs a file with one seed, or many in a soak, and returns the last result.
 func passesWithSeeds(t *testing.T, text string) (r *result.Result) {

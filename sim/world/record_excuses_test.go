@@ -226,18 +226,17 @@ func TestCorrectClustersPass(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
-	files, err := os.ReadDir("testdata/correct")
-	require.NoError(t, err)
-	for _, file := range files {
-		t.Run(file.Name(), func(t *testing.T) {
-			text, err := os.ReadFile("testdata/correct/" + file.Name())
+	forEachCase(t, "testdata/correct", func(t *testing.T, f *scenario.File) {
+		seeds := []uint64{f.Seed}
+		for i := range testenv.Iterations[uint64](0, 20) {
+			seeds = append(seeds, testenv.Seed(t)+i)
+		}
+		for _, seed := range seeds {
+			r, err := world.Run(f, world.Options{Seed: &seed})
 			require.NoError(t, err)
-			holds(t, run(t, string(text)))
-			for i := range testenv.Iterations[uint64](0, 20) {
-				holds(t, run(t, string(text), func(o *world.Options) { o.Seed = new(testenv.Seed(t) + i) }))
-			}
-		})
-	}
+			holds(t, r)
+		}
+	})
 }
 
 func TestDelayThatStandsForAHangNeverPasses(t *testing.T) {
