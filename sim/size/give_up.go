@@ -1,11 +1,14 @@
 package size
 
 import (
+	"cmp"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // giveUpTrial tells how many searches the clients abandon because of a limit. It has the results with the limit and
@@ -83,4 +86,40 @@ func (t giveUpTrial) wouldMiss(g goal) bool {
 	s, free := result.Together(t.limited.Runs(g.name)), result.Together(t.unlimited.Runs(g.name))
 	lostToLimit := s.Share(s.GaveUp) - free.Share(free.GaveUp)
 	return lostToLimit > max(0, g.bound-g.metric.of(&s))
+}
+
+// isPatient reports whether the sender's clients retry a 429 until they give up, because their mean backoffs add up to
+// their cancel_after. The searches of other clients end as throttled instead.
+func (s sender) isPatient() bool {
+	r, patience := s.spec.Retry, s.spec.CancelAfter
+	if r == nil || patience == 0 || (r.Statuses != nil && !slices.Contains(r.Statuses, http.StatusTooManyRequests)) {
+		return false
+	}
+	afterJitter := 1.0
+	switch r.Jitter {
+	case "full":
+		afterJitter = 0.5
+	case "equal":
+		afterJitter = 0.75
+	}
+
+	waited, backoff := 0.0, float64(r.Wait)
+	for i := 1; i < r.Attempts && backoff > 0 && waited < float64(patience); i++ {
+		waited += afterJitter * min(backoff, float64(cmp.Or(r.Max, scenario.Duration(scenario.MaxTime))))
+		backoff *= max(1, r.Factor)
+	}
+	return waited >= float64(patience)
+}
+
+// throttlingHidesGiveUps reports whether a limit that is being sized could meet g, a goal on gave_up, by throttling the
+// goal's own searches. That is left to the user if another goal bounds their throttling.
+func (q *Question) throttlingHidesGiveUps(g goal) bool {
+	return g.metric.name == "gave_up" && q.axes.anyLimit() && q.sizesSearchesOf(g) && !q.boundsThrottlingOf(g)
+}
+
+// boundsThrottlingOf reports whether any goal restricts how many of the searches of g may end as throttled.
+func (q *Question) boundsThrottlingOf(g goal) bool {
+	return q.goals.any(func(other goal) bool {
+		return other.name == g.name && other.needsPermits() && other.metric.name != "gave_up"
+	})
 }
