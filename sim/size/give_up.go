@@ -25,11 +25,11 @@ func (s *limitSearch) noteGiveUps(c *candidate, v variant) error {
 	if !s.q.goals.any(hasGiveUps) {
 		return nil
 	}
-	unlimited := slices.Clone(s.q.candidates[len(s.q.candidates)-1:])
-	if err := s.run(unlimited, v); err != nil {
+	unlimited, err := s.runUnlimited(v)
+	if err != nil {
 		return err
 	}
-	s.giveUpTrials = append(s.giveUpTrials, giveUpTrial{c, &unlimited[0], v.assumptions})
+	s.giveUpTrials = append(s.giveUpTrials, giveUpTrial{c, unlimited, v.assumptions})
 	return nil
 }
 
