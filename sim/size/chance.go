@@ -1,0 +1,49 @@
+package size
+
+import (
+	"math"
+
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// standardErrors is the margin by which a limit must meet a goal that needs permits. Without a margin, the search
+// would prefer a limit whose few runs happened to throttle little.
+const standardErrors = 2
+
+// meetsByChance reports whether c's runs together meet the goal g, but by less than the margin for chance. Only the
+// noise of the throttled share counts, since a higher limit would not remove other noise, such as that of a latency.
+// So there is no margin if nothing is throttled, or if all runs have the same result, as those of most logs do.
+func (c *candidate) meetsByChance(g goal) bool {
+	total := c.total(g)
+	if !g.needsPermits() || !g.met(total) {
+		return false
+	}
+	return g.excess(total)+standardErrors*throttledStandardError(c.runsFor(g), total) > 0
+}
+
+// throttledStandardError returns the standard error of the share of throttled searches in total, which is the sum of
+// runs. It compares whole runs, because 429s come in bursts and so are not independent within a run.
+func throttledStandardError(runs []result.Searches, total *result.Searches) float64 {
+	var squares, n float64
+	for _, s := range runs {
+		if s.Sent > 0 {
+			deviation := s.Share(s.Refused) - total.Share(total.Refused)
+			squares += float64(deviation * deviation) // The conversion keeps all processors from fusing the operations.
+			n++
+		}
+	}
+	if n < 2 {
+		return 0
+	}
+	return math.Sqrt(squares / (n * (n - 1)))
+}
+
+// describeResult returns the value that c's runs give for the metric of g, such as "0.4%". It says if that value
+// meets the goal only by chance.
+func (c *candidate) describeResult(g goal) string {
+	text := g.format(g.metric.of(c.total(g)))
+	if c.meetsByChance(g) {
+		text += " (within chance of the bound; more --seeds may decide)"
+	}
+	return text
+}
