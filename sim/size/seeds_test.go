@@ -2,12 +2,13 @@ package size_test
 
 import (
 	"math/rand/v2"
-	"strconv"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/queue"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -52,17 +53,53 @@ func TestSeedIsSkippedOnlyIfItWouldRepeatTheFirstRun(t *testing.T) {
 	}
 }
 
-// BenchmarkOrdinaryLog sizes a limit with the defaults of wlmsim size. The log of 160,000 searches
-// is about the longest that is simulated in full.
-func BenchmarkOrdinaryLog(b *testing.B) {
-	for _, searches := range []int{2_000, 20_000, 160_000, 200_000} {
-		b.Run(strconv.Itoa(searches), func(b *testing.B) {
-			path := importLog(b, ordinaryLog(searches), nil)
-			o := goal("logs.throttled < 1%")
-			o.Runs, o.Sample = 10, true
-			for b.Loop() {
-				answer(b, path, o)
-			}
+// mediumLog is just so long that one run exceeds what size spends on a limit if it can count the log.
+func mediumLog() string { return ordinaryLog(26_000) }
+
+func TestMediumLogGetsTheSameLimitFromFewerRuns(t *testing.T) {
+	testenv.Slow(t)
+	path := importLog(t, mediumLog(), nil)
+	limits := map[string]int{}
+	for _, row := range []struct{ name, workers string }{{"idle pools", "1000"}, {"full pools", "6"}} {
+		t.Run(row.name, func(t *testing.T) {
+			o := goal("logs.throttled < 1%", "cluster.workers="+row.workers)
+			o.Runs = 2
+			thorough := answer(t, path, o).Sizing
+			o.Sample = true
+			quick := answer(t, path, o).Sizing
+
+			require.Equal(t, thorough.Recommended, quick.Recommended)
+			require.Less(t, len(quick.Lines), len(thorough.Lines), "fewer limits are tried")
+			require.Len(t, quick.Lines[0].Loads["requests"], 1, "each limit gets one run")
+			require.Equal(t, 26_000, quick.Lines[0].Loads["requests"][0].Sent, "the log stays whole")
+			require.Contains(t, strings.Join(quick.Brief, " "), "run this again with --down")
+			limits[row.name] = number(t, quick.Recommended[0])
+		})
+	}
+	require.Greater(t, limits["full pools"], limits["idle pools"], "the replay needs more permits than the count")
+}
+
+func TestMediumLogKeepsItsRunsUnlessTheCountDecides(t *testing.T) {
+	testenv.Slow(t)
+	const limit = "groups.logs.node_limit=3"
+	log := mediumLog()
+	for _, row := range []struct {
+		name, otherLoad string
+		options         size.Options
+		runs            int
+	}{
+		{"throttled", "", goal("logs.throttled < 1%", limit), 1},
+		{"latency", "", goal("logs.p95 < 1s", limit), 10},
+		{"served", "", goal("logs.served > 99%", limit), 10},
+		{"retries", "", goal("logs.throttled < 1%", limit, "load.requests.retry={attempts: 2}"), 10},
+		{"several loads", "  other: {via: d1, burst: 1}\n", goal("logs.throttled < 1%", limit), 10},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			o := row.options
+			o.Runs, o.Sample, o.Down = 10, true, "d2" // Naming a node leaves out the runs that take one down.
+			q, err := size.Read(editFile(t, importLog(t, log, nil), "\nload:\n", "\nload:\n"+row.otherLoad), o)
+			require.NoError(t, err)
+			require.Equal(t, 2*row.runs, q.Runs(), "the limit and the row without one")
 		})
 	}
 }
