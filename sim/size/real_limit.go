@@ -59,7 +59,10 @@ func (q *Question) logShowsIdle(g scenario.Group, log *inFlightCount) bool {
 	}
 	mayHideLoad := func(d scenario.Doubt) bool { return d.TooLittleLoadIf != "" }
 	imported := q.imported()
-	if len(log.searches) == 0 || slices.ContainsFunc(imported.Distortions, hidesOverlap) || slices.ContainsFunc(imported.Doubts, mayHideLoad) {
+	isInexact := slices.ContainsFunc(imported.Distortions, hidesOverlap) || slices.ContainsFunc(imported.Doubts, mayHideLoad)
+	// A log without the group may be that of another application. A load that the user has written for it will do.
+	lacksGroup := log.trafficTo(g.Name, "").all == 0
+	if len(log.searches) == 0 || isInexact || lacksGroup {
 		return false
 	}
 
