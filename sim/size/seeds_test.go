@@ -58,15 +58,19 @@ func mediumLog() string { return ordinaryLog(26_000) }
 
 func TestMediumLogGetsTheSameLimitFromFewerRuns(t *testing.T) {
 	testenv.Slow(t)
-	path := importLog(t, mediumLog(), nil)
+	withNodes, withoutNodes := importLog(t, mediumLog(), nil), importLog(t, strings.Replace(mediumLog(), "node", "x", 1), nil)
 	limits := map[string]int{}
-	for _, row := range []struct{ name, workers string }{{"idle pools", "1000"}, {"full pools", "6"}} {
+	for _, row := range []struct{ name, path, workers string }{
+		{"idle pools", withNodes, "1000"},
+		{"full pools", withNodes, "6"},
+		{"no nodes", withoutNodes, "1000"},
+	} {
 		t.Run(row.name, func(t *testing.T) {
 			o := goal("logs.throttled < 1%", "cluster.workers="+row.workers)
 			o.Runs = 2
-			thorough := answer(t, path, o).Sizing
+			thorough := answer(t, row.path, o).Sizing
 			o.Sample = true
-			quick := answer(t, path, o).Sizing
+			quick := answer(t, row.path, o).Sizing
 
 			require.Equal(t, thorough.Recommended, quick.Recommended)
 			require.Less(t, len(quick.Lines), len(thorough.Lines), "fewer limits are tried")
