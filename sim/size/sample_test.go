@@ -54,3 +54,27 @@ func TestMisleadingSampleIsReplacedByTheWholeTrace(t *testing.T) {
 		require.Equal(t, want, r.Sizing.Answer[0]+" "+r.Sizing.Answer[2])
 	}
 }
+
+// The searches of the busiest period take far longer than the log's mean, but no longer than they did in the log.
+func TestSlowPeriodOfABusyLogIsNotTakenForQueueing(t *testing.T) {
+	trace := "time,duration\n"
+	for second := range 200 {
+		trace += fmt.Sprintf("%ds,%dms\n", second, map[bool]int{true: 10, false: 2900}[second < 180])
+	}
+	const file = `
+imported: {distortions: [{kind: queueing}]}
+groups: {g: {}}
+load: {l: {trace: t.csv, group: g, via: d1, from: 1m}}`
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "t.csv"), []byte(trace), 0o666))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "f.yaml"), []byte(file), 0o666))
+
+	q, err := Read(filepath.Join(dir, "f.yaml"), Options{Goals: []string{"g.served > 99%"}, Runs: 1})
+	require.NoError(t, err)
+	q.sample.long = true
+	q.sample.period, q.sample.offset = q.busiestPeriod(100)
+	require.Len(t, q.sample.period, 20)
+	r, err := q.Answer(t.Context(), 1, nil)
+	require.NoError(t, err)
+	require.Equal(t, []string{"3"}, r.Sizing.Recommended)
+}
