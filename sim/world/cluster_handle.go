@@ -150,6 +150,9 @@ func (c *Cluster) Holds(e scenario.Expression) (holds bool, found string, err er
 		c.w.player.Warn("", "%s: %s", e, message)
 	}
 	holds, err = p.Holds(vars)
+	if why := p.EmptyComparison(); why != "" && (holds || err != nil) {
+		return false, "", fmt.Errorf("%s: %s", e, why)
+	}
 	if err == nil && !holds {
 		found = cmp.Or(p.Found(vars, true), string(e))
 	}

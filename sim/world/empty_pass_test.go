@@ -12,7 +12,7 @@ import (
 )
 
 // savedHeaders begin a file of --shrink and a recording.
-var savedHeaders = []string{"# check: settles\n", "# Recorded by wlmsim up.\n"}
+var savedHeaders = []string{"# check: settles\n# message: there is no leader\n", "# Recorded by wlmsim up.\n"}
 
 func runAfterHeader(t *testing.T, header, text string) *result.Result {
 	t.Helper()
@@ -38,6 +38,8 @@ func TestExpectationThatCannotFailIsInconclusive(t *testing.T) {
 	}{
 		{"an impossible share", served + "expect: [load.web.throttled_share < 5]", check.Inconclusive},
 		{"a possible share", served + "expect: [load.web.throttled_share < 60%]", check.Passed},
+		{"an impossible share beside a failure", served + "expect: [load.web.throttled == 0 and load.web.throttled_share < 5]", check.Failed},
+		{"a share that is never exceeded", served + "expect: [never: load.web.throttled_share > 5]", check.Inconclusive},
 		{"an impossible status", search + "expect: [a != 4290]", check.Inconclusive},
 		{"an impossible status in a request", "steps: [{at: 0s, search: a, expect: status != 4290}]", check.Inconclusive},
 		{"an impossible node", search + "expect: [a.node != 'm01']", check.Inconclusive},
@@ -52,6 +54,8 @@ func TestExpectationThatCannotFailIsInconclusive(t *testing.T) {
 		{"only another load's errors are read", lost + crash + "expect: [load.web.throttled == 0, load.ok.failed == 0]", check.Inconclusive},
 		{"the errors of a failed load are read", lost + crash + "expect: [load.web.throttled == 0, load.web.failed == 2]", check.Passed},
 		{"only another load's 429s are read", lost + crash + "expect: [load.ok.throttled == 0]", check.Passed},
+		{"the counter of a failed load", "load: {web: {group: g, via: c1, from: 1s, burst: 2}}\n" + crash + "expect: [stats.g.total_throttled == 0]", check.Inconclusive},
+		{"the counter beside another load", lost + crash + "expect: [stats.g.total_throttled == 0]", check.Passed},
 		{"a load that may fail", allowed + crash + "expect: [load.web.throttled == 0]", check.Passed},
 		{"missing 429s of a failed load", lost + crash + "expect: [load.web.throttled > 0]", check.Failed},
 		{"the 429s of an early load", early + "expect: [load.web.throttled == 0]", check.Inconclusive},

@@ -42,14 +42,18 @@ func (l *Ledger) noteIfIdle(spec *scenario.Load, counts scenario.LoadAnswer, too
 }
 
 // unlessLoadIsIdle returns an expectation's check, made inconclusive if the expectation is met and reads the 429s
-// of an [idleLoad].
-func (l *Ledger) unlessLoadIsIdle(c check.Result, program *scenario.Program) check.Result {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+// of an [idleLoad]. If only idle loads have sent searches, the nodes' total_throttled counts nothing but their 429s.
+func (p *Player) unlessLoadIsIdle(c check.Result, program *scenario.Program) check.Result {
+	hasOtherSearches := p.Tally.Counts().Sent > 0
+	p.Ledger.mu.Lock()
+	idle := p.idleLoads
+	p.Ledger.mu.Unlock()
+	readsTotal := program.Reads("total_throttled") && !hasOtherSearches && len(idle) == len(p.loads)
 
-	for _, load := range l.idleLoads {
-		if slices.ContainsFunc(fieldsOf429s, func(field string) bool { return program.Reads("load." + load.name + "." + field) }) {
-			c = l.script.withoutPass(c, "this expectation checks nothing about the 429s of load "+load.name+", because "+load.why+
+	for _, load := range idle {
+		readsField := func(field string) bool { return program.Reads("load." + load.name + "." + field) }
+		if readsTotal || slices.ContainsFunc(fieldsOf429s, readsField) {
+			c = p.script.withoutPass(c, "this expectation checks nothing about the 429s of load "+load.name+", because "+load.why+
 				"; if that is intended, set allow_no_effect: true on the load")
 		}
 	}

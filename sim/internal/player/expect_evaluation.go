@@ -48,12 +48,15 @@ func judgeOne(c check.Result, text scenario.Expression, p *scenario.Program, var
 
 	wanted := c.Kind != check.Never
 	holds, err := p.Holds(vars)
+	isMet := holds == (wanted && c.Kind != check.Fails)
 	explain := func() string { return cmp.Or(p.Found(vars, wanted), string(text)) }
 	switch _, absent := errors.AsType[scenario.Absent](err); {
 	case absent && on.request == "":
 		c.Verdict, c.Message = check.Inconclusive, fmt.Sprintf("expectation cannot be evaluated: %v%s", err, on)
 	case err != nil:
 		c.Verdict, c.Message = check.Inconclusive, fmt.Sprintf("expectation cannot be evaluated%s: %v", on, err)
+	case isMet && p.EmptyComparison() != "":
+		c.Verdict, c.Message = check.Inconclusive, p.EmptyComparison()
 	case c.Kind == check.Fails && holds:
 		c.Verdict, c.Message = check.Failed, fmt.Sprintf(
 			"%s is true, but is marked as an expected failure: remove fails if the bug is fixed", text)
