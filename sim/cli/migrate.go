@@ -14,8 +14,8 @@ func newMigrate(s streams) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "migrate FILE",
 		Short: "Convert a scenario file to the current format",
-		Long: `Print an old scenario file in the current format. The output omits the file's comments, and the
-file itself is not modified. A file with "version: 1" still runs as it is, so you need to migrate it only
+		Long: `Print an old scenario file in the current format. The output omits the file's comments, except for the
+header of a shrunk file or a recording. The file itself is not modified. A file with "version: 1" still runs as it is, so you need to migrate it only
 to use newer keys.`,
 		Example: `  wlmsim migrate old.yaml > new.yaml`,
 		Args:    atLeastOne("scenario file"),
@@ -45,10 +45,10 @@ func migrate(s streams, paths []string, exploration bool) error {
 	case f.Exploration() != f:
 		safetext.Printf(s.err, "%s: the explore: block now needs a file of its own; print that with --explore\n", path)
 	}
-	// The output has no comments. Changed writes what they meant, such as a shrunk file's failure detection, as keys.
-	if f, err = f.Changed(func(*scenario.File) {}); err != nil {
-		return err
+	header := ""
+	if original := files[0].parsed; original.Saved() {
+		header = original.Header() // Without it, a shrunk file or a recording could get another verdict.
 	}
-	_, err = s.out.Write(scenario.Print(f))
+	_, err = fmt.Fprintf(s.out, "%s%s", header, scenario.Print(f))
 	return err
 }

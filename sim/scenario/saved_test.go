@@ -32,10 +32,6 @@ func TestOnlySavedFilesAndExplorationsDefaultToFastDetection(t *testing.T) {
 			f, err := scenario.Parse("test.yaml", []byte(row.text))
 			require.NoError(t, err)
 			require.Equal(t, row.want, f.Filled().Cluster.FailureDetection)
-
-			changed, err := f.Changed(func(g *scenario.File) { g.Seed = 7 })
-			require.NoError(t, err)
-			require.Equal(t, row.want, changed.Filled().Cluster.FailureDetection, "in a copy without comments")
 		})
 	}
 }

@@ -29,6 +29,7 @@ func restoreSaved(t *testing.T) string {
 func runIn(t *testing.T, dir string, args ...string) (int, string) {
 	cmd := exec.Command(current.Binary, args...)
 	cmd.Dir = dir
+	cmd.Env = append(os.Environ(), "WLMSIM_PREEMPTIONS_ANYWHERE=") // TestMain has set it, but it excludes --schedule.
 	out, err := cmd.CombinedOutput()
 	require.NotNil(t, cmd.ProcessState, err)
 	return cmd.ProcessState.ExitCode(), string(out)
@@ -52,6 +53,7 @@ func TestSavedFilesKeepTheirVerdicts(t *testing.T) {
 	}{
 		{"a shrunk file", []string{"run", "shrunk.yaml", seeds}, 1, lostResponse},
 		{"a shrunk file after migrate", []string{"run", "migrated.yaml", seeds}, 1, lostResponse},
+		{"a shrunk file that is shrunk again", []string{"run", "shrunk.yaml", seeds, "--shrink", "--out=out"}, 1, `[1-9]0? of 10 seeds fail`},
 		{"a shrunk file under another detection", []string{"run", "shrunk.yaml", seeds, openSearch}, 0, "10 runs"},
 		{"a generated test", []string{"run", "generated.yaml"}, 0, "passed"},
 		{"a recording", []string{"run", "recording.yaml"}, 0, "20 searches, 16 throttled"},
@@ -62,7 +64,7 @@ func TestSavedFilesKeepTheirVerdicts(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			code, out := runIn(t, dir, row.args...)
 			require.Equal(t, row.code, code, out)
-			require.Contains(t, out, row.want)
+			require.Regexp(t, row.want, out)
 		})
 	}
 }
