@@ -25,6 +25,7 @@ func TestFullDiskLeavesNoHalfWrittenFileUnderOut(t *testing.T) {
 	}{
 		{"no room for the history", run, "900", true},
 		{"no room for the page", run, "90", false},
+		{"no room for the result", run, "1", false},
 		{"no room for the page of size", size, "60", false},
 	} {
 		t.Run(row.name, func(t *testing.T) {
@@ -44,8 +45,11 @@ load: {web: {group: g, every: 20ms, for: 24s, takes: 100ms}}`})
 			code, output = inShell("ulimit -f " + row.blocks + "; " + row.command)
 			require.Equal(t, 3, code, output)
 			require.Contains(t, output, "file too large")
-			for path := range treeOf(t, dir) {
+			for path, content := range treeOf(t, dir) {
 				require.NotRegexp(t, `\.part|history`, path)
+				if filepath.Base(path) == "result.json" {
+					require.Regexp(t, `\n}\n$`, content)
+				}
 			}
 			page, err := os.ReadFile(filepath.Join(dir, "out", "index.html"))
 			if row.keepsPage {
