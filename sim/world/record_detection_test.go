@@ -252,7 +252,7 @@ func TestTimelineOmitsTheDropsAtTheEndOfAFault(t *testing.T) {
 	testenv.Slow(t)
 	for seed := 1; seed <= 8; seed++ {
 		r := run(t, fmt.Sprintf(`seed: %d
-cluster: {coordinators: 2, latency: 60ms..100ms}
+cluster: {failure_detection: fast, coordinators: 2, latency: 60ms..100ms}
 steps: [{at: 2s, link: [[c2, m3], rest], loss: 1, for: 13s}, {at: 16s, search: a, via: c1}]`, seed))
 		for _, c := range r.Timeline.Changes {
 			justHealed := c.From >= 15 && c.From < 16
@@ -262,12 +262,14 @@ steps: [{at: 2s, link: [[c2, m3], rest], loss: 1, for: 13s}, {at: 16s, search: a
 }
 
 func TestHandoverIsNoVerdict(t *testing.T) {
-	r := passesWithSeeds(t, "steps: [{at: 1s, lead: m2}, {at: 5s, leave: m2}, {at: 20s, expect: state.m1.members == 5}]")
+	r := passesWithSeeds(t, `cluster: {failure_detection: fast}
+steps: [{at: 1s, lead: m2}, {at: 5s, leave: m2}, {at: 20s, expect: state.m1.members == 5}]`)
 	require.Empty(t, r.Notes)
 }
 
 func TestCrashedMajorityIsNotBlamedOnFastDetection(t *testing.T) {
-	r := passesWithSeeds(t, `steps: [{at: 1s, crash: m2}, {at: 1s, crash: m3}, {at: 5s, expect: state.m1.leader != "m1"}]`)
+	r := passesWithSeeds(t, `cluster: {failure_detection: fast}
+steps: [{at: 1s, crash: m2}, {at: 1s, crash: m3}, {at: 5s, expect: state.m1.leader != "m1"}]`)
 	require.Empty(t, r.Notes)
 }
 

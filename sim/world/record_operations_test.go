@@ -23,10 +23,12 @@ steps:
   - {at: 2s, every: 130ms, times: 200, put_group: g, node_limit: 2, via: d2}
   - {at: 50s, put_group: g, shared_limit: 3, via: d2}`},
 		{"fast detection", `
+cluster: {failure_detection: fast}
 steps:
   - {at: 1s, pause: m1, for: 8s}
   - {at: 1010ms, every: 50ms, times: 60, put_group: g, node_limit: 2, via: d2}`},
 		{"a later write of unknown outcome is committed", `
+cluster: {failure_detection: fast}
 groups: {g: {node_limit: 1}}
 steps:
   - {at: 1s, pause: m1, for: 8s}

@@ -135,7 +135,7 @@ func TestSlowClusterUsuallyForms(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
-	f, err := scenario.Parse("test.yaml", []byte("cluster: {managers: 3, data: 3, latency: 220ms}\ngroups: {g: {}}\nsteps: [{at: 0s, search: a}]"))
+	f, err := scenario.Parse("test.yaml", []byte("cluster: {failure_detection: fast, managers: 3, data: 3, latency: 220ms}\ngroups: {g: {}}\nsteps: [{at: 0s, search: a}]"))
 	require.NoError(t, err)
 	var errs []error
 	for seed := range uint64(20) {
@@ -160,7 +160,7 @@ func TestSetupOutlastsItsLeader(t *testing.T) {
 		steps += fmt.Sprintf("{at: 0s, search: s%d, index: i%[1]d, via: d1, expect: permit}, ", i)
 	}
 	text := fmt.Sprintf(`
-cluster: {managers: 3, data: 1, latency: 1ms..20ms, loss: 0.2, indices: {%s}}
+cluster: {failure_detection: fast, managers: 3, data: 1, latency: 1ms..20ms, loss: 0.2, indices: {%s}}
 groups: {%s}
 rules: {%s}
 steps: [%s]`, indices, groups, rules, steps)
@@ -181,7 +181,7 @@ func TestSetupDoesNotCollideWithItsOwnRetry(t *testing.T) {
 	for i := range 40 {
 		groups += fmt.Sprintf("g%d: {}, ", i)
 	}
-	text := "cluster: {managers: 3, data: 1, loss: 0.4}\nsteps: [{at: 0s, search: s}]\ngroups: {" + groups + "}"
+	text := "cluster: {failure_detection: fast, managers: 3, data: 1, loss: 0.4}\nsteps: [{at: 0s, search: s}]\ngroups: {" + groups + "}"
 	f, err := scenario.Parse("test.yaml", []byte(text))
 	require.NoError(t, err)
 	for seed := range uint64(10) {
