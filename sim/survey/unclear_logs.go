@@ -3,6 +3,7 @@ package survey
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/wlmsim/wlmsim/sim/internal/searchlog"
@@ -15,6 +16,9 @@ import (
 // Only the first doubt is reported, since settling it can remove the later ones. For example, paths show which
 // records are searches, whatever their loggers. And a duration of unclear unit may belong to another logger.
 func (r *Requests) checkReading(files []logFile, loggers searchlog.LoggerCounts) error {
+	if err := r.checkWordChoices(files); err != nil {
+		return err
+	}
 	if err := checkEachFile(files, checkJoinedLines, checkTimeField, r.checkPaths, checkNginxWords); err != nil {
 		return err
 	}
@@ -53,12 +57,13 @@ func checkJoinedLines(log *searchlog.Log) error {
 }
 
 func checkTimeField(log *searchlog.Log) error {
-	name := log.PossibleDurations
-	if name == "" {
+	p := log.PossibleDurations
+	if p.Field == "" {
 		return nil
 	}
-	return fmt.Errorf("the values of %.60q look like durations, and another column seems to have the timestamps: pass --field time=COLUMN --field %s. "+
-		"If the values are the times of the searches, pass --field %s", name, result.Quoted("duration="+name), result.Quoted("time="+name))
+	return fmt.Errorf("the values of %.60q look like durations, and another column seems to have the timestamps: pass --field %s --field %s. "+
+		"If the values are not durations, pass --field %s", p.Field,
+		result.Quoted("time="+cmp.Or(p.Timestamps, "COLUMN")), result.Quoted("duration="+p.Field), result.Quoted("time="+p.ReadAsTime))
 }
 
 // checkPaths refuses a log whose unread paths suggest that some records are not searches. A user who has chosen the
@@ -69,6 +74,20 @@ func (r *Requests) checkPaths(log *searchlog.Log) error {
 	}
 	return fmt.Errorf("the request paths in %.60q were not read, so even a write would count as a search: pass --field %s. If every record is a search, pass %s",
 		log.UnmappedPaths, result.Quoted("path="+log.UnmappedPaths), flagForAllRecords(log.Loggers))
+}
+
+// checkWordChoices refuses a choice such as --field duration=longest-word if it would have no effect. One file that
+// uses it is enough, because a flag applies to all files.
+func (r *Requests) checkWordChoices(files []logFile) error {
+	for _, meaning := range slices.Sorted(maps.Keys(r.options.Fields)) {
+		mayUse := func(f logFile) bool { return !slices.Contains(f.UnusedChoices, meaning) }
+		hasSearches := func(f logFile) bool { return len(f.Searches) > 0 }
+		if slices.ContainsFunc(files, hasSearches) && !slices.ContainsFunc(files, mayUse) {
+			return fmt.Errorf("--field %s=%s: no search has such a word without a label: leave the flag out, or for a word such as LABEL=VALUE, pass --field %[1]s=LABEL",
+				meaning, r.options.Fields[meaning])
+		}
+	}
+	return nil
 }
 
 func checkNginxWords(log *searchlog.Log) error {

@@ -98,6 +98,53 @@ func TestUnclearLogIsRefusedUntilItsAdviceIsFollowed(t *testing.T) {
 	}
 }
 
+func TestDurationsInAColumnNamedTimeAreRefusedUntilChosen(t *testing.T) {
+	durations := []int{900, 350, 820, 410, 760, 300}
+	for _, name := range []string{"date", "timestamp"} {
+		for header, format := range map[string]string{
+			name + ",user,time\n": "2027-01-02T10:00:00.%03dZ,ann,%d\n",
+			"":                    `{"` + name + `":"2027-01-02T10:00:00.%03dZ","user":"ann","time":%d}` + "\n",
+		} {
+			log := header + lines(len(durations), func(i int) string { return fmt.Sprintf(format, 11+7*i*i, durations[i]) })
+			require.Regexp(t, `pass --field .?time=`+name+`.? --field .?duration=time`, refusal(t, searchlog.Options{}, log))
+
+			chosen := searchlog.Options{Fields: map[string]string{"time": name, "duration": "time"}, DurationUnit: "ms"}
+			trace := importWith(t, chosen, log).Trace("requests")
+			require.Len(t, trace, len(durations))
+			for i, search := range trace {
+				require.Equal(t, time.Duration(durations[i])*time.Millisecond, search.Duration)
+			}
+			importWith(t, searchlog.Options{Fields: map[string]string{"time": name}}, log)
+		}
+	}
+}
+
+func TestSecondTimeColumnIsNotTakenForDurations(t *testing.T) {
+	for _, times := range [][]string{{"1", "2", "3"}, {"1793000002", "1793000001", "1793000003"}, {"10:00:02", "10:00:01", "10:00:03"}} {
+		rows := lines(3, func(i int) string { return fmt.Sprintf("2027-01-02T10:00:00.%03dZ,ann,%s\n", 11+7*i*i, times[i]) })
+		require.Len(t, importFiles(t, "timestamp,user,time\n"+rows).Trace("requests"), 3)
+	}
+}
+
+func TestChoiceOfAWordThatNoLineHasIsAnError(t *testing.T) {
+	line := func(at int, words string) string {
+		return strings.Replace(access("ann", "/logs/_search", 200, at, 120), `"c" 0.120`, `"c" `+words, 1)
+	}
+	field := func(meaning, name string) searchlog.Options {
+		return searchlog.Options{Fields: map[string]string{meaning: name}, DurationUnit: "s"}
+	}
+	labelled := line(0, "connect=0.001 total=0.120 ua=10.0.0.1:9200")
+	for _, choice := range []string{"duration=longest-word", "duration=first-word", "node=first-word", "node=second-word"} {
+		meaning, word, _ := strings.Cut(choice, "=")
+		require.Contains(t, refusal(t, field(meaning, word), labelled), "--field "+choice+": no search has such a word")
+	}
+	require.Equal(t, 120*time.Millisecond, importWith(t, field("duration", "total"), labelled).Trace("requests")[0].Duration)
+
+	paths := []string{writeFile(t, line(0, "rt=0.120")), writeFile(t, line(5000, "0.001 0.120"))}
+	_, err := survey.ReadLogs(paths, survey.LogOptions{Options: field("duration", "longest-word")})
+	require.NoError(t, err, "one of the files uses the choice")
+}
+
 func TestLoggersAreCountedOverAllFiles(t *testing.T) {
 	for _, field := range []string{"logger", "name"} {
 		first := records(3, `"level":30,"`+field+`":"search","took":120`)

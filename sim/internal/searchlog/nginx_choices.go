@@ -17,6 +17,8 @@ const (
 type wordChoices struct {
 	duration, node  string          // such as [FirstWord], or "" if the user has not chosen
 	secondAddresses map[string]bool // the nodes that [secondWord] has chosen so far
+
+	sawDuration, sawNode bool // Some search took that value from a word without a known label.
 }
 
 // cutWordChoices separates the choices of words from the other entries of [Options].Fields, which name fields.
@@ -30,7 +32,7 @@ func cutWordChoices(fields map[string]string) (c wordChoices, names map[string]s
 		delete(names, meaning)
 		return word
 	}
-	return wordChoices{cut("duration", longestWord), cut("node", secondWord), map[string]bool{}}, names
+	return wordChoices{duration: cut("duration", longestWord), node: cut("node", secondWord), secondAddresses: map[string]bool{}}, names
 }
 
 // checkWordChoices returns an error if the user has chosen a word in a log that has named fields instead.
@@ -40,6 +42,18 @@ func (r *reader) checkWordChoices() error {
 		return errors.New("--field can choose a word only in the lines of an nginx log: give the name of a field instead")
 	}
 	return nil
+}
+
+// unusedWordChoices returns the value of [Log].UnusedChoices.
+func (r *reader) unusedWordChoices() (meanings []string) {
+	c := &r.wordChoices
+	if c.duration != "" && !c.sawDuration {
+		meanings = append(meanings, "duration")
+	}
+	if (c.node == FirstWord && !c.sawNode) || (c.node == secondWord && len(c.secondAddresses) == 0) {
+		meanings = append(meanings, "node")
+	}
+	return meanings
 }
 
 // applyWordChoices gives the first word of each shape, which is the one that is read, the value of the chosen word.
