@@ -70,6 +70,7 @@ type seedRow struct {
 	Text     string `json:"text"`
 	Warned   int    `json:"warned,omitempty"` // the number of runs with warnings
 	KnownBug bool   `json:"known_bug,omitempty"`
+	BySwitch bool   `json:"by_switch,omitempty"` // true if a switch has turned on a known bug in one of the runs
 }
 
 // seedRows groups the seeds that have the same verdict. Runs that passed with warnings get a row of their own.
@@ -108,7 +109,7 @@ func newSeedRow(runs []*result.Result, places map[*result.Result]int) seedRow {
 
 	withBug := countOf(runs, hasKnownBug)
 	withOther := countOf(runs, func(r *result.Result) bool { return !hasKnownBug(r) && otherExpectedFailures(r.Checks) != nil })
-	row.KnownBug = withBug > 0
+	row.KnownBug, row.BySwitch = withBug > 0, slices.ContainsFunc(runs, hasBugOfSwitch)
 	switch {
 	case runs[0].Verdict != check.Passed:
 		row.Text += ", each in one or more entries above"

@@ -236,10 +236,10 @@ func bugRows(runs []*result.Result, stated map[string]bool) []profileRow {
 func bugCell(bug result.KnownBug, r *result.Result) profileCell {
 	for _, own := range r.KnownBugs() {
 		if own.Why == bug.Why && own.Provoked {
-			return profileCell{"! reproduced; " + triage.ProvokedCaveat, true}
+			return profileCell{"! reproduced" + switchSuffix(own, r) + "; " + triage.ProvokedCaveat, true}
 		}
 		if own.Why == bug.Why {
-			return profileCell{"! reproduced", true}
+			return profileCell{"! reproduced" + switchSuffix(own, r), true}
 		}
 	}
 
