@@ -2,6 +2,7 @@ package page
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -18,9 +19,13 @@ type sizeFigures struct {
 	Names   []string   `json:"names"`
 	Further []string   `json:"further"` // the headings of the columns that are shown only as text
 	Lines   []sizeLine `json:"lines"`   // one for each [result.Line]
+	Titles  []string   `json:"titles"`  // the headings of the columns of values; there is at least one
+	sizeChoice
 }
 
 type sizeLine struct {
+	Name       string     `json:"name"`   // such as "node_limit 4" or "no limit"
+	Values     []string   `json:"values"` // one cell for each title
 	Throttled  percentage `json:"throttled"`
 	Dots       []float64  `json:"dots"`    // the throttled share of each run
 	P95        []p95Span  `json:"p95"`     // one for each name
@@ -57,6 +62,7 @@ func sizesOf(listed []*result.Result) map[int]*sizeFigures {
 	for i, r := range listed {
 		if s := r.Sizing; s != nil && len(s.Lines) > 0 && len(s.Names) > 0 {
 			all[i+1] = newSizeFigures(s)
+			all[i+1].sizeChoice = sizeChoiceOf(r)
 		}
 	}
 	return all
@@ -66,6 +72,7 @@ func newSizeFigures(s *result.Sizing) *sizeFigures {
 	drawn := drawnName(s)
 	others := slices.DeleteFunc(slices.Clone(s.Names), func(name string) bool { return name == drawn })
 	f := &sizeFigures{Names: append([]string{drawn}, others...), Lines: make([]sizeLine, len(s.Lines))}
+	f.Titles = titlesOf(s.Set)
 	for _, name := range f.Names {
 		for i, c := range outcome.SizeColumns(s, name) {
 			switch {
@@ -83,6 +90,7 @@ func newSizeFigures(s *result.Sizing) *sizeFigures {
 
 	for i, l := range s.Lines {
 		line := &f.Lines[i]
+		line.Name, line.Values = describeLine(l, f.Titles)
 		line.Busy, line.MedianUser = result.Percent(l.Busy), percentageOf(l.Median)
 		for _, u := range l.Users[:min(maxSizeUsers, len(l.Users))] {
 			if u.Refused > 0 {
@@ -91,6 +99,48 @@ func newSizeFigures(s *result.Sizing) *sizeFigures {
 		}
 	}
 	return f
+}
+
+// titlesOf returns a column heading for each path that is varied, such as "node_limit". If two paths end in the same
+// key, their headings also have the group, as in "web.node_limit". If nothing is varied, there is still one column.
+func titlesOf(paths []string) (titles []string) {
+	if len(paths) == 0 {
+		return []string{"limits"}
+	}
+	lastKeys := func(path string, n int) string {
+		keys := strings.Split(path, ".")
+		return strings.Join(keys[max(0, len(keys)-n):], ".")
+	}
+	for _, path := range paths {
+		title := lastKeys(path, 1)
+		if slices.ContainsFunc(paths, func(other string) bool { return other != path && lastKeys(other, 1) == title }) {
+			title = lastKeys(path, 2)
+		}
+		titles = append(titles, title)
+	}
+	return titles
+}
+
+// describeLine returns the name of a line, and its cell under each title. A line without values has its name in the
+// first cell.
+func describeLine(l result.Line, titles []string) (name string, cells []string) {
+	cells = make([]string, len(titles))
+	copy(cells, l.Values)
+	var settings []string
+	for i, value := range cells {
+		if value != "" {
+			settings = append(settings, titles[i]+" "+value)
+		}
+	}
+	switch {
+	case settings != nil:
+		return strings.Join(settings, ", "), cells
+	case l.Free:
+		cells[0] = "no limit"
+	default:
+		cells[0] = "as in the file"
+	}
+	return cells[0], cells
 }
 
 func (f *sizeFigures) addThrottled(c outcome.SizeColumn) {
