@@ -29,6 +29,17 @@ function throttledCell({counters, throttled = 0, throttled_changed: changed, of_
 }
 
 /**
+ * Returns the buttons that select the previous and the next row. A button that leads nowhere is only marked as
+ * disabled, because a disabled button would lose the focus.
+ * @param {number} place the index of the selected row
+ * @param {number} count the number of rows
+ */
+const stepButtons = (place, count) => [
+  h('button', {'id': 'back', 'onclick': () => moves(-1), 'aria-disabled': String(place === 0)}, '← Back'),
+  h('button', {'id': 'next', 'onclick': () => moves(+1), 'aria-disabled': String(place === count - 1)}, 'Next →'),
+];
+
+/**
  * Shows the state of some nodes, with a column for each of their groups.
  * @param {NodeState[]} [nodes]
  */

@@ -35,6 +35,8 @@ const mostPacked = 30
 // runTimeline is the JSON of a run's timeline.
 type runTimeline struct {
 	*timeline.Run
+	// Faults replaces the field of that name in Run, which has the faults of a result without a [result.Timeline].
+	Faults  []mark `json:"faults,omitempty"`
 	Events  int    `json:"events"`
 	Dropped uint64 `json:"dropped,omitempty"`
 	// Error says why the history cannot be read. One damaged file must not cost the whole report.
@@ -64,7 +66,8 @@ func packedTimeline(r *result.Result, open func(*result.Result) (fs.File, error)
 	if err != nil {
 		return packedJSON(runTimeline{Error: err.Error()})
 	}
-	return packedJSON(runTimeline{Run: timeline.OfRun(r, events), Events: header.Events, Dropped: header.Dropped})
+	run := timeline.OfRun(r, events)
+	return packedJSON(runTimeline{Run: run, Faults: marksOf(run.Faults, true), Events: header.Events, Dropped: header.Dropped})
 }
 
 func packedJSON(value any) ([]byte, error) {

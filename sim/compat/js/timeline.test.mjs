@@ -40,7 +40,7 @@ const stepThrough = (address) => page.evaluate(async (hash) => {
   for (;;) {
     seen.push({ text: texts('#steps [aria-current] .text')[0], nodes: texts('#node > p:not(.fault)')[0], groups: texts('#node thead th'), cells: texts('#node tbody td') });
     const next = /** @type {HTMLButtonElement} */ (document.querySelector('#node nav button:nth-child(2)'));
-    if (next.disabled) return seen;
+    if (next.ariaDisabled === 'true') return seen;
     await redrawn(() => next.click());
   }
 }, `#${new URLSearchParams(address)}`);
