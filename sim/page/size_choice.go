@@ -39,9 +39,6 @@ func sizeChoiceOf(r *result.Result) sizeChoice {
 // recommendedLine returns the position of the line with the recommended values, or 0 if they were not simulated.
 // That can be another line than the best one, because a recommendation allows for what an import had to guess.
 func recommendedLine(s *result.Sizing) int {
-	if slices.Equal(s.Lines[s.Best-1].Values, s.Recommended) {
-		return s.Best
-	}
 	return 1 + slices.IndexFunc(s.Lines, func(l result.Line) bool { return slices.Equal(l.Values, s.Recommended) })
 }
 
