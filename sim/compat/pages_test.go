@@ -97,7 +97,11 @@ expect:
 func writeStoppedPage(t *testing.T, wlmsim, pages string) {
 	file := filepath.Join(pages, "stopped.yaml")
 	require.NoError(t, os.WriteFile(file, []byte(twoSymptoms), 0o666))
-	run := command(t, wlmsim, "run", file, "--seeds", "1..100000", "--jobs", "1", "--out", filepath.Join(pages, "stopped"))
+	interruptAfter(t, 2, command(t, wlmsim, "run", file, "--seeds", "1..100000", "--jobs", "1", "--out", filepath.Join(pages, "stopped")))
+}
+
+// interruptAfter starts a campaign, interrupts it once it has reported the given number of failures, and waits for it.
+func interruptAfter(t *testing.T, wanted int, run *exec.Cmd) {
 	stderr, err := run.StderrPipe()
 	require.NoError(t, err)
 	require.NoError(t, run.Start())
@@ -107,7 +111,7 @@ func writeStoppedPage(t *testing.T, wlmsim, pages string) {
 			continue
 		}
 		failures++
-		if failures == 2 {
+		if failures == wanted {
 			require.NoError(t, run.Process.Signal(os.Interrupt))
 		}
 	}
@@ -144,14 +148,22 @@ func deterministicProgram(t *testing.T) string {
 	return path
 }
 
-// TestThePages writes pages of each kind and runs js/pages.test.mjs on them, in Chromium.
+// TestThePages tests the HTML reports in Chromium.
 func TestThePages(t *testing.T) {
 	installed(t)
-	browser, err := exec.LookPath("chromium")
+	_, err := exec.LookPath("chromium")
 	require.NoError(t, err, "the pages are tested in Chromium: apt-get install chromium")
 	wlmsim := deterministicProgram(t)
 	t.Run("headlines", func(t *testing.T) { testHeadlines(t, wlmsim) })
+	t.Run("kinds", func(t *testing.T) { testKinds(t, wlmsim) })
 	t.Run("timeline", func(t *testing.T) { testTimeline(t, wlmsim) })
+	t.Run("views", func(t *testing.T) { testViews(t, wlmsim) })
+}
+
+// testViews writes pages with each chart and table, and runs js/pages.test.mjs on them.
+func testViews(t *testing.T, wlmsim string) {
+	browser, err := exec.LookPath("chromium")
+	require.NoError(t, err)
 	pages := t.TempDir()
 	file := filepath.Join(pages, "large.yaml")
 	require.NoError(t, os.WriteFile(file, []byte(large), 0o666))

@@ -3,27 +3,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import test, { after, afterEach } from 'node:test';
-import { pathToFileURL } from 'node:url';
-import { chromium } from 'playwright-core';
-
-const folder = process.env.WLMSIM_PAGES;
-const browser = await chromium.launch({ executablePath: process.env.WLMSIM_CHROMIUM, args: ['--no-sandbox'] });
-const page = await browser.newPage({ viewport: { width: 1280, height: 800 } });
-/** @type {Error[]} */
-const errors = [];
-page.on('pageerror', (error) => errors.push(error));
-afterEach(() => assert.deepEqual(errors.splice(0), []));
-after(() => browser.close());
-
-/** @param {string} hash */
-const drawn = (hash) => page.waitForFunction((wanted) => document.body.dataset.drawn === wanted, hash);
-
-/** @param {string} kind */
-async function open(kind, hash = '#') {
-  await page.goto(pathToFileURL(`${folder}/${kind}/index.html`).href + hash);
-  await drawn(hash);
-}
+import test from 'node:test';
+import { drawn, folder, open, page } from './tab.mjs';
 
 test('the first screen has the four bugs of the review beside their fixes', async () => {
   await open('review');
