@@ -45,6 +45,15 @@ steps:
   - {at: 4s, search: d, group: g, user: bo}
 `
 
+// lostRequest has a search that is sent to a partitioned data node, before failure detection has removed that node.
+const lostRequest = `cluster: {managers: 1, data: 3}
+groups: {g: {node_limit: 1}}
+steps:
+  - {at: 1s, search: small, group: g, via: d2}
+  - {at: 2s, link: [d1, rest], loss: 1, for: 60s}
+  - {at: 3s, search: big, group: g, via: d3}
+`
+
 // twoHolders is the manual's first exploration. Both searches end in its last step.
 const twoHolders = `groups: {g: {node_limit: 1}}
 explore:
@@ -61,7 +70,7 @@ steps:
   - {at: 1s, search: long, takes: 5s}
   - {at: 9s, search: short, takes: 10ms}
   - {at: 12s, crash: d2, for: 1s}
-  - {at: 12100ms..12200ms, pause: d2, for: 100ms, id: gc}
+  - {at: 12100ms..12200ms, pause: d2, for: 100ms, id: gc, allow_no_effect: true}
 expect: [long == 200, short == 200]
 `
 
@@ -173,6 +182,8 @@ func testViews(t *testing.T, wlmsim string) {
 	require.NoError(t, os.WriteFile(withHang, []byte(hang), 0o666))
 	withBuckets := filepath.Join(pages, "buckets.yaml")
 	require.NoError(t, os.WriteFile(withBuckets, []byte(threeBuckets), 0o666))
+	withLoss := filepath.Join(pages, "lost.yaml")
+	require.NoError(t, os.WriteFile(withLoss, []byte(lostRequest), 0o666))
 	withDraws := filepath.Join(pages, "drawn.yaml")
 	require.NoError(t, os.WriteFile(withDraws, []byte(drawnFaults), 0o666))
 	withHolders := filepath.Join(pages, "bounds.yaml")
@@ -205,6 +216,7 @@ func testViews(t *testing.T, wlmsim string) {
 		"commas":  {"run", withCommas},
 		"live":    {"run", withCommas, "--live", "--set", "cluster.failure_detection=opensearch"},
 		"buckets": {"run", withBuckets},
+		"lost":    {"run", withLoss},
 		"hang":    {"run", withHang},
 		"drawn":   {"run", withDraws, "--seeds", "1..20"},
 		"many":    {"run", withFailures},

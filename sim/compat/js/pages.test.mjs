@@ -48,7 +48,7 @@ for (const [kind, hash, text] of [
   ['cluster', '', 'Passed'],
   ['load', '', 'Failed: p99 latency of quiet is'],
   ['many', '', 'Failed: '],
-  ['folder', '', 'All 9 passed'],
+  ['folder', '', 'All 10 passed'],
   ['folder', '#run=5', 'Passed: \\d+ of \\d+ searches'],
   ['drawn', '', '✕ 12 of 20 did not pass'],
   ['size', '', 'Start with node_limit 3 for each user in group "portal"'],
@@ -190,7 +190,7 @@ test('a chart raises or removes the limit when it changes, not at the next searc
 
 test('429s of an unavailable owner are not blamed on the node limit', async (t) => {
   const page = await open(t, 'owner');
-  assert.equal(await page.locator('.causes').innerText(), '429s by cause: 4 owner unavailable. Errors by cause: 1 status 503.');
+  assert.equal(await page.locator('.causes').innerText(), '429s by cause: 4 owner unavailable.');
   await page.locator('#overview').getByText('throttled: owner unavailable (4)').waitFor();
   assert.deepEqual(await page.locator('#permits h3:visible').allInnerTexts(), ['g on all nodes (shared limit): 4 attempts throttled (4 owner unavailable)']);
   await page.getByText('Step by step').click();
@@ -209,8 +209,8 @@ test('expectations that were not checked are not folded as passed', async (t) =>
   const page = await open(t, 'hang');
   const summaries = (verdict) => page.evaluate(`checks(Array.from({length: 9}, (_, i) => ({name: 'expect a > ' + i, verdict: '${verdict}', message: ''})))
     .flatMap(part => [...part.querySelectorAll('summary')].map(summary => summary.textContent))`);
-  assert.deepEqual(await summaries('passed'), ['9 expectations passed', '0 invariants passed']);
-  assert.deepEqual(await summaries('not checked'), ['0 invariants passed']);
+  assert.deepEqual(await summaries('passed'), ['9 expectations passed']);
+  assert.deepEqual(await summaries('not checked'), []);
 });
 
 test('a bucket with permits that no owner counts is shown, although it has throttled nobody', async (t) => {
@@ -222,7 +222,7 @@ test('a bucket with permits that no owner counts is shown, although it has throt
 
 test('a run with loads has no columns of zeros, and folds its steps and the buckets without 429s', async (t) => {
   const page = await open(t, 'owner');
-  assert.deepEqual(await page.locator('#loads th.num').allInnerTexts(), ['Sent', 'Served', 'Throttled', 'Throttled %', 'Errors', 'Median', 'p95', 'Max']);
+  assert.deepEqual(await page.locator('#loads th.num').allInnerTexts(), ['Sent', 'Served', 'Throttled', 'Throttled %', 'Median', 'p95', 'Max']);
   assert.equal(await page.locator('#steps').isVisible(), false);
   await page.getByText('1 bucket without 429s').click();
   await page.locator('figure', { hasText: 'g on c1: 0 attempts throttled' }).locator('canvas').waitFor();
@@ -445,8 +445,9 @@ test('keys step through a run, and filters choose a user', async (t) => {
 });
 
 test('a run shows the messages between nodes, and the filters choose among them', async (t) => {
-  const page = await open(t, 'folder', '#run=5'), lost = page.locator('#lanes [style*=dasharray]');
-  assert.match(await page.locator('#steps').innerText(), /d1 publishes state v11, 45 s after m2 committed it/);
+  const healed = await open(t, 'folder', '#run=5');
+  assert.match(await healed.locator('#steps').innerText(), /d1 publishes state v11, 50 s after m2 committed it/);
+  const page = await open(t, 'lost'), lost = page.locator('#lanes [style*=dasharray]');
   await lost.waitFor({ state: 'attached' }); // The lanes are drawn once the steps are laid out.
   assert.equal(await lost.count(), 1);
   await page.getByRole('link', { name: 'big acquires permit' }).click();

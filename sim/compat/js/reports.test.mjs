@@ -67,6 +67,7 @@ test('a fault that repeats 150 times has one mark, and the crash after it has it
   const [repeated, crash] = await texts('#changes li');
   assert.match(repeated, /, at least \d+ times, from 1 s to 15\.93 s$/);
   assert.match(crash, /^crash of m1, from 17 s/);
+  assert.match(await page.innerText('.causes'), /^Errors by cause: .*status 503/);
   assert.match(await page.innerText('#changes p'), /^The charts omit \d+ further occurrences/);
   assert.deepEqual((await drawnLetters()).slice(0, 2), ['A', 'B']);
 });
