@@ -45,6 +45,15 @@ steps:
   - {at: 4s, search: d, group: g, user: bo}
 `
 
+// lostRequest has a search that is sent to a partitioned data node, before failure detection has removed that node.
+const lostRequest = `cluster: {managers: 1, data: 3}
+groups: {g: {node_limit: 1}}
+steps:
+  - {at: 1s, search: small, group: g, via: d2}
+  - {at: 2s, link: [d1, rest], loss: 1, for: 60s}
+  - {at: 3s, search: big, group: g, via: d3}
+`
+
 // twoHolders is the manual's first exploration. Both searches end in its last step.
 const twoHolders = `groups: {g: {node_limit: 1}}
 explore:
@@ -61,7 +70,7 @@ steps:
   - {at: 1s, search: long, takes: 5s}
   - {at: 9s, search: short, takes: 10ms}
   - {at: 12s, crash: d2, for: 1s}
-  - {at: 12100ms..12200ms, pause: d2, for: 100ms, id: gc}
+  - {at: 12100ms..12200ms, pause: d2, for: 100ms, id: gc, allow_no_effect: true}
 expect: [long == 200, short == 200]
 `
 
@@ -97,7 +106,11 @@ expect:
 func writeStoppedPage(t *testing.T, wlmsim, pages string) {
 	file := filepath.Join(pages, "stopped.yaml")
 	require.NoError(t, os.WriteFile(file, []byte(twoSymptoms), 0o666))
-	run := command(t, wlmsim, "run", file, "--seeds", "1..100000", "--jobs", "1", "--out", filepath.Join(pages, "stopped"))
+	interruptAfter(t, 2, command(t, wlmsim, "run", file, "--seeds", "1..100000", "--jobs", "1", "--out", filepath.Join(pages, "stopped")))
+}
+
+// interruptAfter starts a campaign, interrupts it once it has reported the given number of failures, and waits for it.
+func interruptAfter(t *testing.T, wanted int, run *exec.Cmd) {
 	stderr, err := run.StderrPipe()
 	require.NoError(t, err)
 	require.NoError(t, run.Start())
@@ -107,7 +120,7 @@ func writeStoppedPage(t *testing.T, wlmsim, pages string) {
 			continue
 		}
 		failures++
-		if failures == 2 {
+		if failures == wanted {
 			require.NoError(t, run.Process.Signal(os.Interrupt))
 		}
 	}
@@ -144,14 +157,22 @@ func deterministicProgram(t *testing.T) string {
 	return path
 }
 
-// TestThePages writes pages of each kind and runs js/pages.test.mjs on them, in Chromium.
+// TestThePages tests the HTML reports in Chromium.
 func TestThePages(t *testing.T) {
 	installed(t)
-	browser, err := exec.LookPath("chromium")
+	_, err := exec.LookPath("chromium")
 	require.NoError(t, err, "the pages are tested in Chromium: apt-get install chromium")
 	wlmsim := deterministicProgram(t)
 	t.Run("headlines", func(t *testing.T) { testHeadlines(t, wlmsim) })
+	t.Run("kinds", func(t *testing.T) { testKinds(t, wlmsim) })
 	t.Run("timeline", func(t *testing.T) { testTimeline(t, wlmsim) })
+	t.Run("views", func(t *testing.T) { testViews(t, wlmsim) })
+}
+
+// testViews writes pages with each chart and table, and runs js/pages.test.mjs on them.
+func testViews(t *testing.T, wlmsim string) {
+	browser, err := exec.LookPath("chromium")
+	require.NoError(t, err)
 	pages := t.TempDir()
 	file := filepath.Join(pages, "large.yaml")
 	require.NoError(t, os.WriteFile(file, []byte(large), 0o666))
@@ -161,6 +182,8 @@ func TestThePages(t *testing.T) {
 	require.NoError(t, os.WriteFile(withHang, []byte(hang), 0o666))
 	withBuckets := filepath.Join(pages, "buckets.yaml")
 	require.NoError(t, os.WriteFile(withBuckets, []byte(threeBuckets), 0o666))
+	withLoss := filepath.Join(pages, "lost.yaml")
+	require.NoError(t, os.WriteFile(withLoss, []byte(lostRequest), 0o666))
 	withDraws := filepath.Join(pages, "drawn.yaml")
 	require.NoError(t, os.WriteFile(withDraws, []byte(drawnFaults), 0o666))
 	withHolders := filepath.Join(pages, "bounds.yaml")
@@ -193,6 +216,7 @@ func TestThePages(t *testing.T) {
 		"commas":  {"run", withCommas},
 		"live":    {"run", withCommas, "--live", "--set", "cluster.failure_detection=opensearch"},
 		"buckets": {"run", withBuckets},
+		"lost":    {"run", withLoss},
 		"hang":    {"run", withHang},
 		"drawn":   {"run", withDraws, "--seeds", "1..20"},
 		"many":    {"run", withFailures},
