@@ -7,6 +7,9 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/sim/internal/control"
 )
 
 // write sends a change to the first node, which must accept it.
@@ -85,4 +88,14 @@ func TestLogHasEachChangeOfAModeHoweverBrief(t *testing.T) {
 		require.Contains(t, history, fmt.Sprintf("%q", change))
 	}
 	require.Contains(t, c.printed("status"), "group \"g\": 2 per node; not enforced, since wlm.workload_group.mode is monitor_only\n")
+}
+
+func TestCtlStatusHasTheRolesAlsoOfNodesThatAreDown(t *testing.T) {
+	both := []cluster.Role{cluster.Manager, cluster.Data}
+	status := &control.Status{Nodes: []control.NodeStatus{
+		{Name: "m1", Roles: both, State: control.Running, Report: &control.Report{}},
+		{Name: "c1", Roles: []cluster.Role{cluster.CoordinatingOnly}, State: control.Running, Report: &control.Report{}},
+		{Name: "m2", Roles: both, State: control.Killed},
+	}}
+	require.Contains(t, statusText(status, 80), "\nroles of m1 and m2: cluster_manager, data\nroles of c1: coordinating_only\n")
 }
