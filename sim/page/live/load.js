@@ -51,5 +51,11 @@ async function toggleLoad(form) {
   button.formNoValidate = false;
 }
 
+// Enter in a field submits the form, which would stop the load that is running.
+$('load').onkeydown = event => {
+  const isInField = /** @type {Element} */ (event.target).matches('input, select');
+  if (loadStopper && isInField && event.key === 'Enter') event.preventDefault();
+};
+
 // A browser can keep the requests of a page that the user has left, in case the user goes back.
 addEventListener('pagehide', () => loadStopper?.abort());

@@ -27,8 +27,7 @@ function startButton({name, state}, status) {
 /** @param {MouseEvent} event */
 function onStartClick(event) {
   const name = /** @type {HTMLButtonElement} */ (event.currentTarget).value;
-  // By the second click of a double click, the button of another node may have moved under the pointer.
-  if (event.detail <= 1 && canStart(name)) startNode(name);
+  if (canStart(name)) startNode(name);
 }
 
 /**

@@ -1,0 +1,192 @@
+package console
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/sim/internal/control"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// demo runs the live page's demonstrations of the registration lag. A demonstration holds one node in the lag,
+// creates a group with a limit of 1, and sends three searches to that group on that node.
+//
+// The server runs it, and not the page, because only the server can tell the demonstration's hold and groups from
+// the user's. A page forgets them when it is reloaded, and does not know those of another tab.
+type demo struct {
+	api *server
+	// turn holds a value while a request runs or releases a demonstration. Only that request may use own.
+	turn chan struct{}
+	own  demoChanges
+}
+
+// demoResult is the response to a demonstration that has succeeded. Its node is still held.
+type demoResult struct {
+	Node  string      `json:"node"`
+	Group string      `json:"group"`
+	Burst BurstResult `json:"burst"`
+	// OnDefault is the number of the burst's 429s that the node has counted for the default group.
+	OnDefault uint64 `json:"on_default"`
+	// Commands has the name and the body of each command with which a user could do the same.
+	Commands [][2]any `json:"commands"`
+}
+
+// releaseResult is the response to a release. It is empty unless the demonstration had throttled searches, and its
+// node could be asked for its count.
+type releaseResult struct {
+	Node      string `json:"node,omitzero"`
+	Group     string `json:"group,omitzero"`
+	Throttled uint64 `json:"throttled,omitzero"` // the 429s of the burst
+	// Counted is the group's total_throttled on the node, between the end of the lag and the group's deletion.
+	Counted *uint64 `json:"total_throttled,omitzero"`
+}
+
+const (
+	// demoPatience bounds a demonstration's wait for its turn, and for each state of the cluster that it needs.
+	demoPatience = 20 * time.Second
+	demoPoll     = 50 * time.Millisecond
+)
+
+// handler returns a handler that calls do while no other request uses the demonstration.
+func (d *demo) handler(do func(*http.Request) (any, error)) http.Handler {
+	return withJSON(func(r *http.Request, _ struct{}) (any, error) {
+		select {
+		case d.turn <- struct{}{}:
+			defer func() { <-d.turn }()
+			return do(r)
+		case <-time.After(demoPatience):
+			return nil, errors.New("an earlier demonstration or release is still waiting for the cluster: heal your faults, and try again")
+		case <-r.Context().Done():
+			return nil, r.Context().Err()
+		}
+	})
+}
+
+func (d *demo) showLateLimit(r *http.Request) (any, error) { return d.show(r, true) }
+
+func (d *demo) showUncounted(r *http.Request) (any, error) { return d.show(r, false) }
+
+// show replaces the previous demonstration with a new one. asFirstLimit means that the new group's limit must be the
+// only one in the cluster. If the demonstration fails, or its client disconnects, show undoes it.
+func (d *demo) show(r *http.Request, asFirstLimit bool) (any, error) {
+	if err := d.own.undo(r); err != nil {
+		return nil, err
+	}
+	result := &demoResult{Group: demoGroup}
+	err := d.prepare(r, asFirstLimit, result)
+	if err == nil {
+		err = d.searchInLag(r, result)
+	}
+	if err != nil {
+		return nil, errors.Join(err, d.own.undo(r))
+	}
+	d.own.shown = result
+	return result, nil
+}
+
+// prepare checks that the cluster allows the demonstration, and gives it an earlier limit if it needs one.
+func (d *demo) prepare(r *http.Request, asFirstLimit bool, result *demoResult) error {
+	status, _ := d.await(r.Context(), func(s *control.Status) bool { return demoObstacle(s, asFirstLimit) != nil || isSettled(s) })
+	if err := demoObstacle(status, asFirstLimit); err != nil {
+		return err
+	}
+	if !isSettled(status) {
+		return errUnsettled
+	}
+
+	// Behind this gate, the cluster's first limit is not enforced during the lag, so there would be no 429s.
+	needsEarlierLimit := !asFirstLimit && d.api.Switches.Gate == wlm.GateListener && limitedGroups(status) == nil
+	if !needsEarlierLimit {
+		return nil
+	}
+	limit := Limit{Group: earlierGroup, NodeLimit: new(int64(1))}
+	result.Commands = append(result.Commands, [2]any{"limit", limit})
+	return d.own.create(r, limit).wait()
+}
+
+// searchInLag holds a node, creates the group, and sends the burst once that node has published the group.
+func (d *demo) searchInLag(r *http.Request, result *demoResult) error {
+	before, settled := d.await(r.Context(), isSettled)
+	if !settled {
+		return errUnsettled
+	}
+	node := nodeToHold(before)
+	hold := control.Request{Node: node, Step: probe.ApplierPublished}
+	limit := Limit{Group: demoGroup, NodeLimit: new(int64(1))}
+	burst := Burst{Node: node, Group: demoGroup, User: "alice", Searches: 3, Takes: scenario.Duration(2 * time.Second)}
+	result.Node = node
+	result.Commands = append(result.Commands, [2]any{"hold", hold}, [2]any{"limit", limit}, [2]any{"burst", burst})
+
+	if err := d.own.hold(r.Context(), hold); err != nil {
+		return err
+	}
+	// The creation stays pending until the hold ends, unless it fails.
+	creation := d.own.create(r, limit)
+	_, ended := d.await(r.Context(), func(s *control.Status) bool { return demoGroupOn(s, node) != nil || creation.hasFailed() })
+	if creation.hasFailed() {
+		return creation.wait()
+	}
+	if !ended {
+		return fmt.Errorf("node %s has not published the group", node)
+	}
+
+	response, err := d.api.sendBurst(r, burst, func(any) {})
+	if err != nil {
+		return err
+	}
+	result.Burst = response.(BurstResult)
+	after := d.api.Controller.Status(r.Context())
+	switch group := demoGroupOn(after, node); {
+	case r.Context().Err() != nil:
+		return r.Context().Err()
+	case result.Burst.Injected != "":
+		return errInjected
+	case result.Burst.Failed+result.Burst.Rejected > 0:
+		return errors.New("a search has failed: " + result.Burst.Failure)
+	case group == nil || group.Throttled != nil:
+		return errors.New("the lag ended before the searches did")
+	}
+	from, to := before.Node(node).DefaultThrottled, after.Node(node).DefaultThrottled
+	if from != nil && to != nil && *to > *from {
+		result.OnDefault = *to - *from
+	}
+	return nil
+}
+
+// release ends the demonstration, if there is one. Before it deletes the group, it reads what the node has counted
+// for that group.
+func (d *demo) release(r *http.Request) (any, error) {
+	if err := d.own.endHold(r); err != nil {
+		return nil, err
+	}
+	var result releaseResult
+	if shown := d.own.shown; shown != nil && shown.Burst.Throttled > 0 {
+		status, _ := d.await(r.Context(), func(s *control.Status) bool {
+			group := demoGroupOn(s, shown.Node)
+			return group == nil || group.Throttled != nil
+		})
+		if group := demoGroupOn(status, shown.Node); group != nil && group.Throttled != nil {
+			result = releaseResult{Node: shown.Node, Group: shown.Group, Throttled: shown.Burst.Throttled, Counted: group.Throttled}
+		}
+	}
+	return result, d.own.undo(r)
+}
+
+// await polls until the status fulfils a condition, for at most [demoPatience]. It returns the last status, and
+// whether that status fulfils the condition.
+func (d *demo) await(ctx context.Context, condition func(*control.Status) bool) (*control.Status, bool) {
+	deadline := time.Now().Add(demoPatience)
+	for {
+		status := d.api.Controller.Status(ctx)
+		fulfilled := condition(status)
+		if fulfilled || ctx.Err() != nil || time.Now().After(deadline) {
+			return status, fulfilled
+		}
+		time.Sleep(demoPoll)
+	}
+}

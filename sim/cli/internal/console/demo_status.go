@@ -1,0 +1,87 @@
+package console
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/wlmsim/wlmsim/internal/english"
+	"github.com/wlmsim/wlmsim/sim/internal/control"
+)
+
+// maxNamedGroups is how many of the user's groups an error names.
+const maxNamedGroups = 5
+
+var (
+	errInjected  = errors.New("the demonstration needs a cluster without an injected failure: send DELETE /_wlmsim/throttle first")
+	errUnsettled = errors.New("there is no leader, or the nodes have different state versions: heal the cluster first")
+)
+
+// demoObstacle returns why a demonstration cannot start, or nil. The previous demonstration must have been undone,
+// so that everything in the status is the user's.
+func demoObstacle(s *control.Status, asFirstLimit bool) error {
+	isHeld := func(n control.NodeStatus) bool { return n.Report != nil && len(n.Holds) > 0 }
+	limited := limitedGroups(s)
+	switch {
+	case !s.AllowFaults:
+		return control.ErrFaultsDisabled
+	case asFirstLimit && limited != nil:
+		return fmt.Errorf("only a cluster's first limit is late, and this cluster has a limit for %s. "+
+			"To see a late limit, start a cluster without limits: wlmsim up --allow-faults, with no --data-dir or --scenario",
+			english.List(limited, maxNamedGroups))
+	case len(s.Faults) > 0 || slices.ContainsFunc(s.Nodes, isHeld):
+		// The demonstration's update would run into the fault, and could leave the user's held node in a lag.
+		return errors.New("the demonstration needs a cluster without faults: heal yours first")
+	case s.Injected != "":
+		// The burst would get the injected errors, and could use them up.
+		return errInjected
+	}
+	for _, name := range DemoGroups() {
+		if _, unknown := s.Group(name); unknown == nil {
+			return fmt.Errorf("the demonstration needs the name %q for a group of its own: delete that group first", name)
+		}
+	}
+	return nil
+}
+
+// limitedGroups returns a phrase such as `group "g"` for each group that has a limit.
+func limitedGroups(s *control.Status) (groups []string) {
+	for _, g := range control.NewestOf(s).Groups {
+		if g.NodeLimit+g.SharedLimit > 0 {
+			groups = append(groups, "group "+strconv.Quote(g.Name))
+		}
+	}
+	return groups
+}
+
+// isSettled reports whether there is a leader, and every node that is up has applied the newest state in full.
+func isSettled(s *control.Status) bool {
+	newest := control.NewestOf(s).Published
+	lags := func(n control.NodeStatus) bool { return n.Report != nil && n.Notified < newest }
+	return s.Leader != "" && !slices.ContainsFunc(s.Nodes, lags)
+}
+
+// nodeToHold returns the first running node other than the leader, or else the leader. An update never times out
+// while the leader is held.
+func nodeToHold(s *control.Status) string {
+	for _, n := range s.Nodes {
+		if n.State == control.Running && n.Name != s.Leader {
+			return n.Name
+		}
+	}
+	return s.Leader
+}
+
+// demoGroupOn returns the group that a demonstration searches, as a node has published it. It returns nil if that
+// node is down or lacks the group.
+func demoGroupOn(s *control.Status, node string) *control.Group {
+	if n := s.Node(node); n != nil && n.Report != nil {
+		for _, g := range n.Groups {
+			if g.Name == demoGroup {
+				return &g
+			}
+		}
+	}
+	return nil
+}
