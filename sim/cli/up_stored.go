@@ -12,6 +12,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/sim/cli/internal/console"
 	"github.com/wlmsim/wlmsim/sim/internal/control"
 	"github.com/wlmsim/wlmsim/sim/live"
 )
@@ -77,6 +78,27 @@ func describeResumed(ctx context.Context, log io.Writer, c *live.Cluster, dir st
 	}) {
 		safetext.Printf(log, "warning: %s Omit --nodes to start every node in %s\n",
 			control.DescribeAbsentVoters(status), dir)
+	}
+	return nil
+}
+
+// deleteDemoGroups deletes the groups that a demonstration of the live page has left in --data-dir, because up ended
+// before the demonstration was released. If a group cannot be deleted, the cluster still starts, with a warning.
+func deleteDemoGroups(ctx context.Context, log io.Writer, c *live.Cluster) error {
+	controller, err := c.Control()
+	if err != nil {
+		return err
+	}
+	status := controller.Status(ctx)
+	for _, name := range console.DemoGroups() {
+		if _, unknown := status.Group(name); unknown != nil {
+			continue
+		}
+		if err := c.Members[0].Propose(ctx, &cluster.DeleteGroup{Name: name}); err != nil {
+			safetext.Printf(log, "warning: group %q is left from a demonstration of the live page, and may not have been deleted: %v\n", name, err)
+			continue
+		}
+		fmt.Fprintf(log, "note: deleted group %q, which was left from a demonstration of the live page\n", name)
 	}
 	return nil
 }
