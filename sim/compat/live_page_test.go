@@ -15,13 +15,21 @@ func TestLivePage(t *testing.T) {
 	browser, err := exec.LookPath("chromium")
 	require.NoError(t, err, "the live page is tested in Chromium: apt-get install chromium")
 	// A write stays pending during the accessibility checks, which can take longer than the default timeout.
-	c := up(t, "--allow-faults", "--processes", "--setting", "cluster.publish.timeout=10m")
+	// Fast failure detection removes a paused node within seconds.
+	c := up(t, "--allow-faults", "--processes", "--failure-detection", "fast", "--setting", "cluster.publish.timeout=10m")
 	submitted := up(t, "--allow-faults", "--nodes", "1", "--profile", "submitted")
-	queueing := up(t, "--allow-faults")
 	file := filepath.Join(t.TempDir(), "load.yaml")
 	require.NoError(t, os.WriteFile(file, []byte("cluster: {managers: 1, data: 6}\nload: {victim: {via: d2, every: 200ms, for: 1h}}"), 0o666))
 	loaded := up(t, "--allow-faults", "--scenario", file)
 	runJSTests(t, "live.test.mjs", "WLMSIM_CHROMIUM="+browser,
 		"WLMSIM_URL="+c.urls[0], "WLMSIM_SUBMITTED_URL="+submitted.urls[0],
-		"WLMSIM_SCENARIO_URL="+loaded.urls[0], "WLMSIM_QUEUEING_URL="+queueing.urls[0])
+		"WLMSIM_SCENARIO_URL="+loaded.urls[0])
+}
+
+// TestLivePageOnItsOwnClusters runs js/live_up.test.mjs in Chromium. Those tests start and restart wlmsim up themselves.
+func TestLivePageOnItsOwnClusters(t *testing.T) {
+	installed(t)
+	browser, err := exec.LookPath("chromium")
+	require.NoError(t, err, "the live page is tested in Chromium: apt-get install chromium")
+	runJSTests(t, "live_up.test.mjs", "WLMSIM_CHROMIUM="+browser, "WLMSIM_BINARY="+program(t))
 }

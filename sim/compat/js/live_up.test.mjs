@@ -1,0 +1,305 @@
+// The live page in a real Chromium, beside failures, reloads, other tabs and restarts of wlmsim up. Each test starts
+// its own cluster with the binary WLMSIM_BINARY.
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import test, { after } from 'node:test';
+import { chromium } from 'playwright-core';
+
+/** @typedef {import('playwright-core').Page} Page */
+/** @typedef {import('node:test').TestContext} TestContext */
+
+const browser = await chromium.launch({ executablePath: process.env.WLMSIM_CHROMIUM, args: ['--no-sandbox'] });
+const scratch = mkdtempSync(join(tmpdir(), 'wlmsim-'));
+after(async () => {
+  await browser.close();
+  rmSync(scratch, { recursive: true });
+});
+
+/**
+ * Starts wlmsim up, until the test ends.
+ * @param {TestContext} t
+ * @param {...string} flags
+ */
+async function up(t, ...flags) {
+  const always = 'up --allow-faults --http 127.0.0.1:0 --format json --exit-with-parent'.split(' ');
+  const child = spawn(String(process.env.WLMSIM_BINARY), [...always, ...flags]);
+  let log = '';
+  child.stderr.on('data', (text) => { log += text; });
+  const exited = once(child, 'close');
+  /** @param {NodeJS.Signals} signal */
+  const end = (signal) => { child.kill(signal); return exited; };
+  t.after(() => end('SIGINT'));
+  const [described] = await Promise.race([once(child.stdout, 'data'), exited.then(() => [])]);
+  assert.ok(described, log);
+  /** @type {{control: string, ui: string, nodes: {url: string}[]}} */
+  const { control, ui, nodes } = JSON.parse(described);
+
+  /** @type {(method: string, url: string, body?: object) => Promise<any>} */
+  const call = async (method, url, body) => {
+    const response = await fetch(url, { method, body: JSON.stringify(body), headers: { 'Content-Type': 'application/json' } });
+    assert.ok(response.ok, await response.clone().text());
+    return response.json();
+  };
+  const status = () => call('GET', `${control}/_wlmsim/ctl/status`);
+  return {
+    ui, end, status,
+    /** With these flags, another wlmsim up takes this one's place in an open page. */
+    samePage: ['--control', new URL(control).host],
+    /** @type {(command: string, body?: object) => Promise<any>} */
+    ctl: (command, body = {}) => call('POST', `${control}/_wlmsim/ctl/${command}`, body),
+    /** @type {(method: string, path: string, body?: object) => Promise<any>} */
+    rest: (method, path, body) => call(method, nodes[0].url + path, body),
+    /** Lists the groups and the faults. */
+    contents: async () => {
+      /** @type {{groups?: {name: string, setting: string}[], faults: {description: string}[]}} */
+      const { groups = [], faults } = await status();
+      return [...groups.map((g) => `${g.name}: ${g.setting}`), ...faults.map((f) => f.description)];
+    },
+  };
+}
+
+/**
+ * Opens the page in a new browser, and fails the test on a script error in any of that browser's tabs.
+ * @param {TestContext} t
+ * @param {string} url
+ * @param {import('playwright-core').BrowserContextOptions} options
+ */
+async function open(t, url, options = {}) {
+  const context = await browser.newContext(options);
+  context.setDefaultTimeout(120_000);
+  /** @type {Error[]} */
+  const errors = [];
+  context.on('weberror', (e) => errors.push(e.error()));
+  t.after(async () => {
+    await context.close();
+    assert.deepEqual(errors, []);
+  });
+  return openTab(context, url);
+}
+
+/** @type {(context: import('playwright-core').BrowserContext, url: string) => Promise<Page>} */
+async function openTab(context, url) {
+  const page = await context.newPage();
+  await page.goto(url);
+  await shows(page, 'h1', / up/);
+  return page;
+}
+
+/** @type {(page: Page, selector: string, hasText: string | RegExp) => Promise<void>} */
+const shows = (page, selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
+
+/** @type {(page: Page, name: string) => import('playwright-core').Locator} */
+const button = (page, name) => page.getByRole('button', { name, exact: true });
+
+/**
+ * Presses a button of the registration lag, and returns its finding.
+ * @param {Page} page
+ * @param {string} name
+ */
+async function press(page, name) {
+  await button(page, name).click();
+  await page.locator('#tour-release:enabled').waitFor();
+  return page.locator('#findings p').last().innerText();
+}
+
+const late = /^wlmsim-demo on m\d: 3 served, 0 throttled\. The limit is not enforced/;
+const uncounted = /^wlmsim-demo on m\d: 1 served, 2 throttled\. Throttled before its counters exist/;
+const stillZero = /^Released\. After the lag, m\d had a total_throttled of 0 for wlmsim-demo, although it had throttled 2 searches/;
+const limits = { timeout: 300_000 };
+
+// live.test.mjs has three nodes with fast failure detection.
+for (const flags of [['--nodes', '3'], ['--nodes', '1', '--failure-detection', 'fast']]) {
+  test(`both demonstrations work on a new cluster, and leave nothing: ${flags.join(' ')}`, limits, async (t) => {
+    const cluster = await up(t, ...flags), page = await open(t, cluster.ui);
+    assert.match(await press(page, 'Show uncounted 429s'), uncounted);
+    // The forms must not offer the demonstration's groups as their default.
+    await shows(page, '#groups', 'wlmsim-demo-earlier');
+    assert.deepEqual([await page.inputValue('#load-group'), await page.inputValue('#limit [name=group]')], ['', 'analytics']);
+    await page.reload();
+    assert.match(await press(page, 'Release'), stillZero);
+    assert.deepEqual(await cluster.contents(), []);
+
+    assert.match(await press(page, 'Show a late limit'), late);
+    // Under another host name, a tab shares no storage with the first.
+    const other = await openTab(page.context(), cluster.ui.replace('127.0.0.1', 'localhost'));
+    assert.match(await press(other, 'Show a late limit'), late);
+    assert.match(await press(page, 'Release'), /^Released\.$/);
+    assert.deepEqual(await cluster.contents(), []);
+  });
+}
+
+test('a demonstration that is refused or fails changes nothing', limits, async (t) => {
+  const cluster = await up(t, '--nodes', '1'), page = await open(t, cluster.ui);
+  /** @type {(name: string, reason: RegExp) => Promise<void>} */
+  const changesNothing = async (name, reason) => {
+    const before = await cluster.contents();
+    assert.match(await press(page, name), reason);
+    assert.deepEqual(await cluster.contents(), before);
+    assert.match(await press(page, 'Release'), /^Released\.$/);
+    assert.deepEqual(await cluster.contents(), before);
+  };
+
+  await cluster.rest('PUT', '/_wlm/workload_group', { name: 'all', resiliency_mode: 'soft', resource_limits: { cpu: 1 } });
+  await changesNothing('Show a late limit', /create group "wlmsim-demo": .*cpu/i);
+  await cluster.rest('DELETE', '/_wlm/workload_group/all');
+
+  await cluster.ctl('limit', { group: 'wlmsim-demo', node_limit: 0 });
+  await changesNothing('Show a late limit', /needs the name "wlmsim-demo"/);
+  await cluster.rest('DELETE', '/_wlm/workload_group/wlmsim-demo');
+
+  await cluster.ctl('limit', { group: 'demo', node_limit: 2 });
+  await changesNothing('Show a late limit', /has a limit for group "demo"\. To see a late limit, start a cluster without limits/);
+
+  await cluster.ctl('hold', { node: 'm1', step: 'applier.published' });
+  await changesNothing('Show uncounted 429s', /needs a cluster without faults/);
+  await cluster.ctl('heal');
+
+  await cluster.rest('PUT', '/_wlmsim/throttle', { next: 3 });
+  await changesNothing('Show uncounted 429s', /without an injected failure/);
+  assert.match((await cluster.status()).injected, /3 more searches/);
+  await cluster.rest('DELETE', '/_wlmsim/throttle');
+
+  await cluster.rest('PUT', '/_cluster/settings', { persistent: { 'wlm.workload_group.mode': 'monitor_only' } });
+  await changesNothing('Show uncounted 429s', /create group "wlmsim-demo"/);
+});
+
+test('Release keeps a hold that the user has put in the demonstration’s place', limits, async (t) => {
+  const cluster = await up(t, '--nodes', '1'), page = await open(t, cluster.ui);
+  assert.match(await press(page, 'Show uncounted 429s'), uncounted);
+  await button(page, 'Heal').click();
+  await shows(page, '#groups tr', /^wlmsim-demo1 per node0$/);
+  await cluster.ctl('hold', { node: 'm1', step: 'wlm.acquired' });
+  assert.match(await press(page, 'Release'), stillZero);
+  assert.deepEqual(await cluster.contents(), ['hold m1 at wlm.acquired']);
+});
+
+test('a reload during a demonstration does not get in the way of its release', limits, async (t) => {
+  const cluster = await up(t, '--nodes', '1'), page = await open(t, cluster.ui);
+  await button(page, 'Show uncounted 429s').click();
+  await shows(page, '#faults', 'hold m1');
+  await page.reload();
+  assert.match(await press(page, 'Release'), /^Released/);
+  assert.deepEqual(await cluster.contents(), []);
+});
+
+test('after a restart, nothing is left of a demonstration, and no result looks current', limits, async (t) => {
+  const flags = ['--nodes', '1', '--data-dir', join(scratch, 'data')];
+  const first = await up(t, ...flags), page = await open(t, first.ui);
+  await first.ctl('limit', { group: 'first', node_limit: 2 });
+  await page.fill('#burst [name=takes]', '1ms');
+  await button(page, 'Send burst').click();
+  await shows(page, '#burst output', 'served');
+  assert.match(await press(page, 'Show uncounted 429s'), uncounted);
+
+  await first.end('SIGKILL');
+  await shows(page, 'h1', 'No response from wlmsim up');
+  assert.equal(await page.locator('#findings').evaluate((e) => getComputedStyle(e).opacity), '0.5');
+  const second = await up(t, ...flags, ...first.samePage);
+  await shows(page, 'h1', '1 of 1 node up');
+  assert.deepEqual(await second.contents(), ['first: 2 per node']);
+  assert.equal((await page.locator('#findings, output, #tour-commands').allTextContents()).join(''), '');
+  assert.equal(await page.inputValue('#burst [name=takes]'), '1ms');
+
+  // The user's hold has the ID that the demonstration's had.
+  await second.ctl('hold', { node: 'm1', step: 'applier.published' });
+  assert.match(await press(page, 'Release'), /^Released\.$/);
+  assert.deepEqual(await second.contents(), ['first: 2 per node', 'hold m1 at applier.published']);
+});
+
+test('commands that are pending in two tabs stop neither the polling nor Heal', limits, async (t) => {
+  const cluster = await up(t, '--nodes', '1'), first = await open(t, cluster.ui);
+  const second = await openTab(first.context(), cluster.ui);
+  await cluster.ctl('limit', { group: 'g', node_limit: 100 });
+  await cluster.ctl('hold', { node: 'm1', step: 'wlm.acquired' });
+  for (const tab of [first, second]) {
+    await tab.selectOption('#burst-group', 'g');
+    await tab.fill('#burst [name=searches]', '1');
+    await tab.fill('#burst [name=takes]', '1ms');
+    for (let i = 0; i < 3; i++) await button(tab, 'Send burst').click();
+  }
+  await shows(second, '#burst output', 'not sent: 4 commands are pending in this browser');
+  await shows(second, '#buckets tr', '4 of 100');
+  await button(second, 'Heal').click();
+  await shows(first, '#burst output', '1 served');
+  await button(second, 'Send burst').click();
+  await shows(second, '#burst output', '1 served');
+
+  // A browser that blocks site data refuses locks, and commands must still be sent.
+  await first.evaluate(() => { navigator.locks.request = () => Promise.reject(new DOMException('blocked', 'SecurityError')); });
+  await button(first, 'Set limit').click();
+  await shows(first, '#limit output', 'done');
+});
+
+test('a refused login says so', limits, async (t) => {
+  const flags = ['--nodes', '1', '--secure', join(scratch, 'secrets'), '--admin', 'admin'];
+  const first = await up(t, ...flags, '--password', 'the-old-password');
+  const page = await open(t, first.ui, { ignoreHTTPSErrors: true, httpCredentials: { username: 'admin', password: 'the-old-password' } });
+  await first.end('SIGINT');
+  await shows(page, 'h1', 'No response from wlmsim up');
+  await up(t, ...flags, ...first.samePage, '--password', 'the-new-password');
+  await shows(page, 'h1', 'has refused the login');
+
+  // A browser with a window asks for the password, and meanwhile lets the request with credentials time out.
+  await page.evaluate(() => {
+    const send = fetch;
+    window.fetch = (url, options) => options?.credentials === 'omit' ? send(url, options) : Promise.reject(new DOMException('', 'TimeoutError'));
+  });
+  assert.match(await page.evaluate('fetchStatus().catch(error => error.message)'), /has refused the login/);
+});
+
+test('the cards have the roles, and the recent counts say whose they are', limits, async (t) => {
+  const cluster = await up(t, '--nodes', '1', '--coordinators', '1'), page = await open(t, cluster.ui);
+  await shows(page, '#node-row li', /^m1 .*· manager, data$/);
+  await shows(page, '#node-row li', /^c1 .*· coordinating only$/);
+  await cluster.ctl('kill', { node: 'c1' });
+  await shows(page, '#node-row li', /^c1 .*killed.*· coordinating only/);
+  await shows(page, '#recent h2', 'Last 10 seconds as the nodes saw them');
+  await button(page, 'Start load').click();
+  await shows(page, '#recent h2', 'Last 10 seconds of the loads, as their clients saw them');
+});
+
+test('a form does only what the user has asked for', limits, async (t) => {
+  const cluster = await up(t, '--nodes', '1', '--coordinators', '1'), page = await open(t, cluster.ui);
+  for (const group of ['a', 'b']) await cluster.ctl('limit', { group, node_limit: 5 });
+  await shows(page, '#load-group', 'b');
+  // A click's effects on the form are there when the click returns, so the following checks need not wait.
+  const submits = await page.evaluateHandle(() => {
+    /** @type {string[]} */
+    const forms = [];
+    addEventListener('submit', (event) => forms.push(/** @type {Element} */ (event.target).id));
+    return forms;
+  });
+
+  await t.test('a double click injects one fault', async () => {
+    await page.selectOption('#fault [name=command]', 'slow');
+    await page.fill('#fault [name=latency]', '1ms');
+    await button(page, 'Run').dblclick();
+    await shows(page, '#fault output', 'done');
+    assert.deepEqual(await submits.jsonValue(), ['fault']);
+    assert.equal((await cluster.status()).faults.length, 1);
+    await cluster.ctl('heal');
+  });
+
+  await t.test('a double click starts one load, and Enter in a field does not stop it', async () => {
+    await button(page, 'Start load').dblclick();
+    for (const field of ['user', 'group', 'rate']) await page.press(`#load [name=${field}]`, 'Enter');
+    await page.keyboard.press('Escape');
+    assert.deepEqual(await submits.jsonValue(), ['fault', 'load']);
+    await shows(page, '#load output', /^Running.* [1-9]\d* served/);
+    assert.equal((await cluster.status()).loads.length, 1);
+  });
+
+  await t.test('a load does not move to another group when its own is deleted', async () => {
+    await cluster.rest('DELETE', '/_wlm/workload_group/a');
+    await shows(page, '#load output', /^Running.*group named "a"/);
+    await page.locator('#load-group option:checked', { hasText: '(missing) a' }).waitFor({ state: 'attached' });
+    await button(page, 'Stop load').press('Enter');
+    await shows(page, '#load output', /^Stopped/);
+    await page.press('#load [name=rate]', 'Enter');
+    await shows(page, '#load output', /^✕ no running node has a group named "a"/);
+  });
+});
