@@ -1,7 +1,6 @@
 package console
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -91,7 +90,8 @@ func (d *demo) show(r *http.Request, asFirstLimit bool) (any, error) {
 
 // prepare checks that the cluster allows the demonstration, and gives it an earlier limit if it needs one.
 func (d *demo) prepare(r *http.Request, asFirstLimit bool, result *demoResult) error {
-	status, _ := d.await(r.Context(), func(s *control.Status) bool { return demoObstacle(s, asFirstLimit) != nil || isSettled(s) })
+	isDecided := func(s *control.Status) bool { return demoObstacle(s, asFirstLimit) != nil || isSettled(s) }
+	status, _ := awaitStatus(r.Context(), d.api.Controller, isDecided)
 	if err := demoObstacle(status, asFirstLimit); err != nil {
 		return err
 	}
@@ -111,7 +111,7 @@ func (d *demo) prepare(r *http.Request, asFirstLimit bool, result *demoResult) e
 
 // searchInLag holds a node, creates the group, and sends the burst once that node has published the group.
 func (d *demo) searchInLag(r *http.Request, result *demoResult) error {
-	before, settled := d.await(r.Context(), isSettled)
+	before, settled := awaitStatus(r.Context(), d.api.Controller, isSettled)
 	if !settled {
 		return errUnsettled
 	}
@@ -127,11 +127,12 @@ func (d *demo) searchInLag(r *http.Request, result *demoResult) error {
 	}
 	// The creation stays pending until the hold ends, unless it fails.
 	creation := d.own.create(r, limit)
-	_, ended := d.await(r.Context(), func(s *control.Status) bool { return demoGroupOn(s, node) != nil || creation.hasFailed() })
+	isDecided := func(s *control.Status) bool { return demoGroupOn(s, node) != nil || creation.hasFailed() }
+	_, decided := awaitStatus(r.Context(), d.api.Controller, isDecided)
 	if creation.hasFailed() {
 		return creation.wait()
 	}
-	if !ended {
+	if !decided {
 		return fmt.Errorf("node %s has not published the group", node)
 	}
 
@@ -140,7 +141,8 @@ func (d *demo) searchInLag(r *http.Request, result *demoResult) error {
 		return err
 	}
 	result.Burst = response.(BurstResult)
-	after := d.api.Controller.Status(r.Context())
+	responds := func(s *control.Status) bool { return s.Node(node).State != control.Unresponsive }
+	after, _ := awaitStatus(r.Context(), d.api.Controller, responds)
 	switch group := demoGroupOn(after, node); {
 	case r.Context().Err() != nil:
 		return r.Context().Err()
@@ -166,7 +168,7 @@ func (d *demo) release(r *http.Request) (any, error) {
 	}
 	var result releaseResult
 	if shown := d.own.shown; shown != nil && shown.Burst.Throttled > 0 {
-		status, _ := d.await(r.Context(), func(s *control.Status) bool {
+		status, _ := awaitStatus(r.Context(), d.api.Controller, func(s *control.Status) bool {
 			group := demoGroupOn(s, shown.Node)
 			return group == nil || group.Throttled != nil
 		})
@@ -175,18 +177,4 @@ func (d *demo) release(r *http.Request) (any, error) {
 		}
 	}
 	return result, d.own.undo(r)
-}
-
-// await polls until the status fulfils a condition, for at most [demoPatience]. It returns the last status, and
-// whether that status fulfils the condition.
-func (d *demo) await(ctx context.Context, condition func(*control.Status) bool) (*control.Status, bool) {
-	deadline := time.Now().Add(demoPatience)
-	for {
-		status := d.api.Controller.Status(ctx)
-		fulfilled := condition(status)
-		if fulfilled || ctx.Err() != nil || time.Now().After(deadline) {
-			return status, fulfilled
-		}
-		time.Sleep(demoPoll)
-	}
 }

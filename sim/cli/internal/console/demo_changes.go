@@ -109,15 +109,15 @@ func (d *demoChanges) undo(r *http.Request) error {
 
 // deleteGroup deletes a group if it exists.
 func (d *demoChanges) deleteGroup(r *http.Request, name string) error {
-	status := d.api.Controller.Status(r.Context())
-	leader := status.DefaultNode()
-	if status.Leader == "" || leader == nil {
+	hasLeader := func(s *control.Status) bool { return s.Leader != "" && s.DefaultNode() != nil }
+	status, ok := awaitStatus(r.Context(), d.api.Controller, hasLeader)
+	if !ok {
 		return errors.New("the cluster has no leader")
 	}
 	if _, unknown := status.Group(name); unknown != nil {
 		return nil
 	}
-	reply := d.api.sender(r, leader)(load.Message{Method: http.MethodDelete, Path: groupsPath + "/" + name})
+	reply := d.api.sender(r, status.DefaultNode())(load.Message{Method: http.MethodDelete, Path: groupsPath + "/" + name})
 	if reply.Status != http.StatusOK && reply.Status != http.StatusNotFound {
 		return errorOfReply(reply)
 	}

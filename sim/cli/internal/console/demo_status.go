@@ -1,10 +1,12 @@
 package console
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/sim/internal/control"
@@ -84,4 +86,18 @@ func demoGroupOn(s *control.Status, node string) *control.Group {
 		}
 	}
 	return nil
+}
+
+// awaitStatus polls until the status fulfils a condition, for at most [demoPatience]. It returns the last status, and
+// whether that status fulfils the condition.
+func awaitStatus(ctx context.Context, c *control.Controller, condition func(*control.Status) bool) (*control.Status, bool) {
+	deadline := time.Now().Add(demoPatience)
+	for {
+		status := c.Status(ctx)
+		fulfilled := condition(status)
+		if fulfilled || ctx.Err() != nil || time.Now().After(deadline) {
+			return status, fulfilled
+		}
+		time.Sleep(demoPoll)
+	}
 }
