@@ -1,7 +1,10 @@
 package size_test
 
 import (
+	"fmt"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -104,6 +107,57 @@ func TestMediumLogKeepsItsRunsUnlessTheCountDecides(t *testing.T) {
 			q, err := size.Read(editFile(t, importLog(t, log, nil), "\nload:\n", "\nload:\n"+row.otherLoad), o)
 			require.NoError(t, err)
 			require.Equal(t, 2*row.runs, q.Runs(), "the limit and the row without one")
+		})
+	}
+}
+
+// writeWithTrace writes a scenario, and beside it the trace "t.csv". It returns the scenario's path.
+func writeWithTrace(t *testing.T, file, trace string) string {
+	path := writeFile(t, file)
+	require.NoError(t, os.WriteFile(filepath.Join(filepath.Dir(path), "t.csv"), []byte(trace), 0o666))
+	return path
+}
+
+// Group "small" has so few searches that the goal would be met even if the limit 1 throttled most of them.
+func TestGroupsThatShareAGoalGetTheSameLimitsFromFewerRuns(t *testing.T) {
+	testenv.Slow(t)
+	random := rand.New(rand.NewPCG(1, 0))
+	trace := "time,group,duration\n"
+	for i := range 1500 {
+		trace += fmt.Sprintf("%dms,big,%dms\n", 100*i, 1+int(1000*random.ExpFloat64()))
+		if i == 700 {
+			trace += strings.Repeat(fmt.Sprintf("%dms,small,500ms\n", 100*i), 6)
+		}
+	}
+	path := writeWithTrace(t, `
+cluster: {managers: 1, data: 1, workers: 2000, indices: {logs: {shards: 6}}}
+groups: {big: {}, small: {}}
+load: {requests: {via: d1, trace: t.csv}}`, trace)
+
+	s := answer(t, path, size.Options{Goals: []string{"requests.throttled < 3%"}, Seed: 1, Runs: 10, Sample: true}).Sizing
+	require.Less(t, len(s.Lines[0].Loads["requests"]), 10)
+	require.Equal(t, answer(t, path, goal("requests.throttled < 3%")).Sizing.Recommended, s.Recommended)
+	require.Equal(t, "6", s.Recommended[1])
+}
+
+func TestTraceKeepsItsRunsIfRandomNodesDecide(t *testing.T) {
+	testenv.Slow(t)
+	path := writeWithTrace(t, `
+cluster: {coordinators: 3, data: 3, indices: {logs: {shards: 50}}}
+groups: {g: {}}
+load: {l: {group: g, via: coordinators, trace: t.csv}}`, "time,duration\n"+strings.Repeat("1s,1ms\n", 1300))
+	for _, row := range []struct {
+		name, set string
+		runs      int
+	}{
+		{"random nodes", "load.l.via=coordinators", 10},
+		{"one node", "load.l.via=c1", 1},
+		{"a worst case has one node", "imported.distortions=[{kind: nodes}]", 1},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			o := goal("l.throttled < 1%", limitOf("g")+"=3", row.set)
+			o.Runs, o.Sample = 10, true
+			require.Len(t, answer(t, path, o).Sizing.Lines[0].Loads["l"], row.runs)
 		})
 	}
 }

@@ -26,10 +26,13 @@ func (p *Plan) usesSeed() bool {
 	if p.spec.Trace == "" || hasJitter {
 		return true
 	}
-	choosesNode := p.via.random && len(p.via.nodes) > 1
-	return slices.ContainsFunc(p.rows, func(row scenario.Traced) bool {
-		hasTime := row.Duration > 0 || row.ServiceTime >= 0
-		hasNode := p.via.traced != nil && slices.Contains(p.via.nodes, row.Node)
-		return !hasTime || (choosesNode && !hasNode)
-	})
+	lacksTime := func(row scenario.Traced) bool { return row.Duration <= 0 && row.ServiceTime < 0 }
+	return slices.ContainsFunc(p.rows, lacksTime) || DrawsNodes(p)
+}
+
+// DrawsNodes reports whether the seed chooses the coordinator of any search in the trace that a plan replays. Like
+// [Predictable], it is a function because a method would become public API.
+func DrawsNodes(p *Plan) bool {
+	lacksNode := func(row scenario.Traced) bool { return p.via.traced == nil || !slices.Contains(p.via.nodes, row.Node) }
+	return p.via.random && len(p.via.nodes) > 1 && slices.ContainsFunc(p.rows, lacksNode)
 }
