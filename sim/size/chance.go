@@ -11,23 +11,28 @@ import (
 const standardErrors = 2
 
 // meetsByChance reports whether c's runs together meet the goal g, but by less than the margin for chance. Only the
-// noise of the throttled share counts, since a higher limit would not remove other noise, such as that of a latency.
-// So there is no margin if nothing is throttled, or if all runs have the same result, as those of most logs do.
+// noise of the throttled share counts, or of the abandoned share for a goal on gave_up. A higher limit would not remove
+// other noise, such as that of a latency. So there is no margin if no search gets a 429, or if all runs have the same
+// result, as those of most logs do.
 func (c *candidate) meetsByChance(g goal) bool {
 	total := c.total(g)
-	if !g.needsPermits() || !g.met(total) {
+	if !g.needsPermits() || !g.met(total) || total.Refused+total.Retried429 == 0 {
 		return false
 	}
-	return g.excess(total)+standardErrors*throttledStandardError(c.runsFor(g), total) > 0
+	share := func(s *result.Searches) float64 { return s.Share(s.Refused) }
+	if !g.countsThrottled() {
+		share = g.metric.of
+	}
+	return g.excess(total)+standardErrors*standardError(share, c.runsFor(g), total) > 0
 }
 
-// throttledStandardError returns the standard error of the share of throttled searches in total, which is the sum of
-// runs. It compares whole runs, because 429s come in bursts and so are not independent within a run.
-func throttledStandardError(runs []result.Searches, total *result.Searches) float64 {
+// standardError returns the standard error of a share of the searches in total, which is the sum of runs. It compares
+// whole runs, because 429s come in bursts and so are not independent within a run.
+func standardError(share func(*result.Searches) float64, runs []result.Searches, total *result.Searches) float64 {
 	var squares, n float64
 	for _, s := range runs {
 		if s.Sent > 0 {
-			deviation := s.Share(s.Refused) - total.Share(total.Refused)
+			deviation := share(&s) - share(total)
 			squares += float64(deviation * deviation) // The conversion keeps all processors from fusing the operations.
 			n++
 		}

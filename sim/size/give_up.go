@@ -1,14 +1,12 @@
 package size
 
 import (
-	"cmp"
 	"fmt"
 	"net/http"
 	"slices"
 	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/result"
-	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // giveUpTrial tells how many searches the clients abandon because of a limit. It has the results with the limit and
@@ -88,27 +86,15 @@ func (t giveUpTrial) wouldMiss(g goal) bool {
 	return lostToLimit > max(0, g.bound-g.metric.of(&s))
 }
 
-// isPatient reports whether the sender's clients retry a 429 until they give up, because their mean backoffs add up to
-// their cancel_after. The searches of other clients end as throttled instead.
-func (s sender) isPatient() bool {
-	r, patience := s.spec.Retry, s.spec.CancelAfter
-	if r == nil || patience == 0 || (r.Statuses != nil && !slices.Contains(r.Statuses, http.StatusTooManyRequests)) {
+// backsOffUnderDeadline reports whether a 429 can make the sender's clients give up. Even a short backoff can do that,
+// because it leaves the retried search less time before the clients' cancel_after.
+func (s sender) backsOffUnderDeadline() bool {
+	r := s.spec.Retry
+	if r == nil || s.spec.CancelAfter == 0 {
 		return false
 	}
-	afterJitter := 1.0
-	switch r.Jitter {
-	case "full":
-		afterJitter = 0.5
-	case "equal":
-		afterJitter = 0.75
-	}
-
-	waited, backoff := 0.0, float64(r.Wait)
-	for i := 1; i < r.Attempts && backoff > 0 && waited < float64(patience); i++ {
-		waited += afterJitter * min(backoff, float64(cmp.Or(r.Max, scenario.Duration(scenario.MaxTime))))
-		backoff *= max(1, r.Factor)
-	}
-	return waited >= float64(patience)
+	retries429 := r.Statuses == nil || slices.Contains(r.Statuses, http.StatusTooManyRequests)
+	return retries429 && r.Wait > 0
 }
 
 // throttlingHidesGiveUps reports whether a limit that is being sized could meet g, a goal on gave_up, by throttling the
@@ -117,9 +103,14 @@ func (q *Question) throttlingHidesGiveUps(g goal) bool {
 	return g.metric.name == "gave_up" && q.axes.anyLimit() && q.sizesSearchesOf(g) && !q.boundsThrottlingOf(g)
 }
 
-// boundsThrottlingOf reports whether any goal restricts how many of the searches of g may end as throttled.
+// boundsThrottlingOf reports whether the goals restrict the throttling of all those searches of g that are in a sized
+// group. For example, a goal on a group restricts that of a load in the group.
 func (q *Question) boundsThrottlingOf(g goal) bool {
-	return q.goals.any(func(other goal) bool {
-		return other.name == g.name && other.needsPermits() && other.metric.name != "gave_up"
+	return !slices.ContainsFunc(q.count.senders, func(s sender) bool {
+		bounds := func(other goal) bool {
+			coversPeriod := !other.period.isSet() || other.period == g.period
+			return other.countsThrottled() && other.selects(s.origin) && coversPeriod
+		}
+		return g.selects(s.origin) && q.sizesGroup(s.group) && !q.goals.any(bounds)
 	})
 }
