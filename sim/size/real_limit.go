@@ -15,9 +15,9 @@ type realLimit int
 const (
 	// noRealLimit means that the group has no limit, or that the import has not seen the cluster.
 	noRealLimit realLimit = iota
-	// idleLimit means that the limit kept no search out of the file. It is in monitor mode, or an exact log stays far
-	// below it, or the file is a recording, which has the throttled searches too.
-	idleLimit
+	// limitHidesNothing means that the limit kept no search out of the file. It is in monitor mode, or an exact log
+	// stays far below it, or the file is a recording, which has the throttled searches too.
+	limitHidesNothing
 	// activeLimit means that the limit may have throttled searches which the file lacks.
 	activeLimit
 )
@@ -40,7 +40,7 @@ func (q *Question) realLimitsOf(plain *scenario.File) map[string]realLimit {
 		case !q.sawCluster() || (g.NodeLimit <= 0 && g.SharedLimit <= 0):
 			all[g.Name] = noRealLimit
 		case !isEnforced || recordformat.Is(plain) || q.logShowsIdle(g, count()):
-			all[g.Name] = idleLimit
+			all[g.Name] = limitHidesNothing
 		default:
 			all[g.Name] = activeLimit
 		}
@@ -53,16 +53,14 @@ func (q *Question) realLimitsOf(plain *scenario.File) map[string]realLimit {
 // Counters without a 429 cannot show that a limit is idle, because they cover only the short time of the import.
 func (q *Question) logShowsIdle(g scenario.Group, log *inFlightCount) bool {
 	hidesOverlap := func(d scenario.Distortion) bool {
-		_, remedy := d.Describe()
-		isCorrected := remedy == ""
-		return !isCorrected && d.Kind != scenario.LogQueueing && d.Kind != scenario.LogRetries && d.Kind != scenario.LogUnserved
+		return !isCorrected(d) && d.Kind != scenario.LogQueueing && d.Kind != scenario.LogRetries && d.Kind != scenario.LogUnserved
 	}
 	mayHideLoad := func(d scenario.Doubt) bool { return d.TooLittleLoadIf != "" }
 	imported := q.imported()
 	isInexact := slices.ContainsFunc(imported.Distortions, hidesOverlap) || slices.ContainsFunc(imported.Doubts, mayHideLoad)
-	// A log without the group may be that of another application. A load that the user has written for it will do.
-	lacksGroup := log.trafficTo(g.Name, "").all == 0
-	if len(log.searches) == 0 || isInexact || lacksGroup {
+	// A log without the group may be that of another application. A written load shows nothing of the real traffic.
+	isLogged := func(s sender) bool { return s.group == g.Name && s.spec.Trace != "" }
+	if isInexact || !slices.ContainsFunc(log.senders, isLogged) {
 		return false
 	}
 
@@ -72,4 +70,10 @@ func (q *Question) logShowsIdle(g scenario.Group, log *inFlightCount) bool {
 		return log.senders[s.sender].group == g.Name && (isUncounted || 2*int(s.inFlight) >= int(g.NodeLimit))
 	}
 	return imported.ThrottledShare[g.Name] == 0 && !slices.ContainsFunc(log.searches, comesClose)
+}
+
+// isCorrected reports whether wlmsim import has corrected a defect of the log, so that the trace does not have it.
+func isCorrected(d scenario.Distortion) bool {
+	_, remedy := d.Describe()
+	return remedy == ""
 }
