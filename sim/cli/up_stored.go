@@ -12,7 +12,6 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/internal/safetext"
-	"github.com/wlmsim/wlmsim/sim/cli/internal/console"
 	"github.com/wlmsim/wlmsim/sim/internal/control"
 	"github.com/wlmsim/wlmsim/sim/live"
 )
@@ -89,11 +88,7 @@ func deleteDemoGroups(ctx context.Context, log io.Writer, c *live.Cluster) error
 	if err != nil {
 		return err
 	}
-	status := controller.Status(ctx)
-	for _, name := range console.DemoGroups() {
-		if _, unknown := status.Group(name); unknown != nil {
-			continue
-		}
+	for _, name := range control.DemoGroups(controller.Status(ctx)) {
 		if err := c.Members[0].Propose(ctx, &cluster.DeleteGroup{Name: name}); err != nil {
 			safetext.Printf(log, "warning: group %q is left from a demonstration of the live page, and may not have been deleted: %v\n", name, err)
 			continue

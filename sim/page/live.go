@@ -16,13 +16,11 @@ import (
 var liveScripts = []string{"uplot/uPlot.iife.min.js", "elements.js", "metrics.js", "curve.js", "live/connections.js", "live/api.js", "live/start.js", "live/watch.js", "live/charts.js", "live/controls.js", "live/load.js", "live/tour.js", "live/main.js"}
 
 // Live serves the page of a running cluster, whose control API must have the same origin. curl is the start of the
-// example commands that the page shows, such as "curl -u admin". demoGroups has the names of the groups that the
-// page's demonstrations create.
-func Live(curl string, demoGroups []string) http.Handler {
+// example commands that the page shows, such as "curl -u admin".
+func Live(curl string) http.Handler {
 	var page bytes.Buffer
 	about, _ := json.Marshal(map[string]any{ // strings and integers always encode
 		"curl": curl, "steps": probe.Steps(), "metrics": metricsFor(control.CountsOf), "throttling": newThrottlingTables(),
-		"demo_groups": demoGroups,
 	})
 	page.Write(embedded("live/page.html"))
 	fmt.Fprintf(&page, "<style>%s%s%s</style>\n", embedded("uplot/uPlot.min.css"), embedded("style.css"), embedded("live/style.css"))

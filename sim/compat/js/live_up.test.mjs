@@ -108,7 +108,7 @@ async function press(page, name) {
 
 const late = /^wlmsim-demo on m\d: 3 served, 0 throttled\. The limit is not enforced/;
 const uncounted = /^wlmsim-demo on m\d: 1 served, 2 throttled\. Throttled before its counters exist/;
-const stillZero = /^Released\. After the lag, m\d had a total_throttled of 0 for wlmsim-demo, although it had throttled 2 searches/;
+const stillZero = /^Released\. After the lag, m\d had a total_throttled of 0 for wlmsim-demo\. The 2 searches that it throttled/;
 const limits = { timeout: 300_000 };
 
 // live.test.mjs has three nodes with fast failure detection.
@@ -175,6 +175,24 @@ test('Release keeps a hold that the user has put in the demonstration’s place'
   await cluster.ctl('hold', { node: 'm1', step: 'wlm.acquired' });
   assert.match(await press(page, 'Release'), stillZero);
   assert.deepEqual(await cluster.contents(), ['hold m1 at wlm.acquired']);
+});
+
+test('a refused demonstration leaves the running one, and Release keeps a group that only has its name', limits, async (t) => {
+  const flags = ['--nodes', '1', '--data-dir', join(scratch, 'namesake')];
+  const cluster = await up(t, ...flags), page = await open(t, cluster.ui);
+  assert.match(await press(page, 'Show uncounted 429s'), uncounted);
+  await cluster.ctl('hold', { node: 'm1', step: 'wlm.acquired' });
+  const before = await cluster.contents();
+  assert.match(await press(page, 'Show uncounted 429s'), /needs a cluster without faults/);
+  assert.deepEqual(await cluster.contents(), before);
+
+  await cluster.ctl('heal');
+  await cluster.rest('DELETE', '/_wlm/workload_group/wlmsim-demo');
+  await cluster.ctl('limit', { group: 'wlmsim-demo', node_limit: 1 });
+  assert.match(await press(page, 'Release'), /^Released\.$/);
+  assert.deepEqual(await cluster.contents(), ['wlmsim-demo: 1 per node']);
+  await cluster.end('SIGKILL');
+  assert.deepEqual(await (await up(t, ...flags)).contents(), ['wlmsim-demo: 1 per node']);
 });
 
 test('a reload during a demonstration does not get in the way of its release', limits, async (t) => {
@@ -293,10 +311,12 @@ test('a form does only what the user has asked for', limits, async (t) => {
     assert.equal((await cluster.status()).loads.length, 1);
   });
 
-  await t.test('a load does not move to another group when its own is deleted', async () => {
+  await t.test('neither a load nor a typed limit moves to another group when its own is deleted', async () => {
+    await page.fill('#limit [name=node_limit]', '9');
     await cluster.rest('DELETE', '/_wlm/workload_group/a');
     await shows(page, '#load output', /^Running.*group named "a"/);
     await page.locator('#load-group option:checked', { hasText: '(missing) a' }).waitFor({ state: 'attached' });
+    assert.equal(await page.inputValue('#limit [name=group]'), 'a');
     await button(page, 'Stop load').press('Enter');
     await shows(page, '#load output', /^Stopped/);
     await page.press('#load [name=rate]', 'Enter');

@@ -19,9 +19,9 @@ import (
 // the user's. A page forgets them when it is reloaded, and does not know those of another tab.
 type demo struct {
 	api *server
-	// turn holds a value while a request runs or releases a demonstration. Only that request may use own.
-	turn chan struct{}
-	own  demoChanges
+	// turn holds a value while a request runs or releases a demonstration. Only that request may use changes.
+	turn    chan struct{}
+	changes demoChanges
 }
 
 // demoResult is the response to a demonstration that has succeeded. Its node is still held.
@@ -73,7 +73,11 @@ func (d *demo) showUncounted(r *http.Request) (any, error) { return d.show(r, fa
 // show replaces the previous demonstration with a new one. asFirstLimit means that the new group's limit must be the
 // only one in the cluster. If the demonstration fails, or its client disconnects, show undoes it.
 func (d *demo) show(r *http.Request, asFirstLimit bool) (any, error) {
-	if err := d.own.undo(r); err != nil {
+	// Check first, so that a demonstration that cannot start leaves the previous one as it is.
+	if err := d.obstacle(d.api.Controller.Status(r.Context()), asFirstLimit); err != nil {
+		return nil, err
+	}
+	if err := d.changes.undo(r); err != nil {
 		return nil, err
 	}
 	result := &demoResult{Group: demoGroup}
@@ -82,17 +86,17 @@ func (d *demo) show(r *http.Request, asFirstLimit bool) (any, error) {
 		err = d.searchInLag(r, result)
 	}
 	if err != nil {
-		return nil, errors.Join(err, d.own.undo(r))
+		return nil, errors.Join(err, d.changes.undo(r))
 	}
-	d.own.shown = result
+	d.changes.shown = result
 	return result, nil
 }
 
 // prepare checks that the cluster allows the demonstration, and gives it an earlier limit if it needs one.
 func (d *demo) prepare(r *http.Request, asFirstLimit bool, result *demoResult) error {
-	isDecided := func(s *control.Status) bool { return demoObstacle(s, asFirstLimit) != nil || isSettled(s) }
+	isDecided := func(s *control.Status) bool { return d.obstacle(s, asFirstLimit) != nil || isSettled(s) }
 	status, _ := awaitStatus(r.Context(), d.api.Controller, isDecided)
-	if err := demoObstacle(status, asFirstLimit); err != nil {
+	if err := d.obstacle(status, asFirstLimit); err != nil {
 		return err
 	}
 	if !isSettled(status) {
@@ -106,7 +110,7 @@ func (d *demo) prepare(r *http.Request, asFirstLimit bool, result *demoResult) e
 	}
 	limit := Limit{Group: earlierGroup, NodeLimit: new(int64(1))}
 	result.Commands = append(result.Commands, [2]any{"limit", limit})
-	return d.own.create(r, limit).wait()
+	return d.changes.create(r, limit).wait()
 }
 
 // searchInLag holds a node, creates the group, and sends the burst once that node has published the group.
@@ -122,11 +126,11 @@ func (d *demo) searchInLag(r *http.Request, result *demoResult) error {
 	result.Node = node
 	result.Commands = append(result.Commands, [2]any{"hold", hold}, [2]any{"limit", limit}, [2]any{"burst", burst})
 
-	if err := d.own.hold(r.Context(), hold); err != nil {
+	if err := d.changes.hold(r.Context(), hold); err != nil {
 		return err
 	}
 	// The creation stays pending until the hold ends, unless it fails.
-	creation := d.own.create(r, limit)
+	creation := d.changes.create(r, limit)
 	isDecided := func(s *control.Status) bool { return demoGroupOn(s, node) != nil || creation.hasFailed() }
 	_, decided := awaitStatus(r.Context(), d.api.Controller, isDecided)
 	if creation.hasFailed() {
@@ -163,11 +167,11 @@ func (d *demo) searchInLag(r *http.Request, result *demoResult) error {
 // release ends the demonstration, if there is one. Before it deletes the group, it reads what the node has counted
 // for that group.
 func (d *demo) release(r *http.Request) (any, error) {
-	if err := d.own.endHold(r); err != nil {
+	if err := d.changes.endHold(r); err != nil {
 		return nil, err
 	}
 	var result releaseResult
-	if shown := d.own.shown; shown != nil && shown.Burst.Throttled > 0 {
+	if shown := d.changes.shown; shown != nil && shown.Burst.Throttled > 0 {
 		status, _ := awaitStatus(r.Context(), d.api.Controller, func(s *control.Status) bool {
 			group := demoGroupOn(s, shown.Node)
 			return group == nil || group.Throttled != nil
@@ -176,5 +180,5 @@ func (d *demo) release(r *http.Request) (any, error) {
 			result = releaseResult{Node: shown.Node, Group: shown.Group, Throttled: shown.Burst.Throttled, Counted: group.Throttled}
 		}
 	}
-	return result, d.own.undo(r)
+	return result, d.changes.undo(r)
 }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
+	"time"
 
 	"github.com/wlmsim/wlmsim/sim/internal/control"
 	"github.com/wlmsim/wlmsim/sim/internal/load"
@@ -12,33 +14,38 @@ import (
 
 // A demonstration searches demoGroup. It creates earlierGroup if it needs the cluster to have a limit already.
 const (
-	demoGroup    = "wlmsim-demo"
-	earlierGroup = "wlmsim-demo-earlier"
+	demoGroup    = control.DemoGroupPrefix
+	earlierGroup = control.DemoGroupPrefix + "-earlier"
 )
 
-// DemoGroups returns the names of the groups that the live page's demonstrations create. If the cluster ends during
-// a demonstration, its data directory still has those groups.
-func DemoGroups() []string { return []string{demoGroup, earlierGroup} }
+// updatePatience bounds the wait for the creation or deletion of a group. It outlasts the default publish timeout,
+// which such an update takes if the user holds a node other than the leader.
+const updatePatience = time.Minute
+
+var errUpdatePending = errors.New("an update is still waiting for the cluster: heal your faults")
 
 // demoChanges makes the changes of a [demo] to the cluster, and remembers them, so that it can undo these and no
 // others. It is not safe for concurrent use.
 type demoChanges struct {
 	api       *server
 	holdID    string      // "" if there is no hold to end
-	creations []*creation // of the groups that are still to be deleted
+	creations []*creation // these may still be pending
 	shown     *demoResult // nil unless the demonstration has succeeded
 }
 
 // creation is a request that creates a group. It can stay pending long after the request that has started it.
 type creation struct {
-	group string
-	done  chan struct{}
-	err   error // set before done is closed
+	done chan struct{}
+	err  error // set before done is closed
 }
 
 func (c *creation) wait() error {
-	<-c.done
-	return c.err
+	select {
+	case <-c.done:
+		return c.err
+	case <-time.After(updatePatience):
+		return errUpdatePending
+	}
 }
 
 func (c *creation) hasFailed() bool {
@@ -64,9 +71,9 @@ func (d *demoChanges) hold(ctx context.Context, hold control.Request) error {
 
 // create starts to create a group, with the credentials of r.
 func (d *demoChanges) create(r *http.Request, l Limit) *creation {
-	c := &creation{group: l.Group, done: make(chan struct{})}
+	c := &creation{done: make(chan struct{})}
 	d.creations = append(d.creations, c)
-	r = detached(r)
+	r, l.isDemo = detached(r), true
 	go func() {
 		defer close(c.done)
 		if _, err := d.api.changeLimit(r, l); err != nil {
@@ -91,35 +98,51 @@ func (d *demoChanges) endHold(r *http.Request) error {
 // undo ends the hold and deletes the groups, even if the client of r has disconnected. After an error, another call
 // deletes what is left.
 func (d *demoChanges) undo(r *http.Request) error {
-	d.shown = nil
 	if err := d.endHold(r); err != nil {
 		return err
 	}
-	for len(d.creations) > 0 {
-		c := d.creations[0]
-		// The error does not say whether the group exists, because a failed creation can have been committed.
-		_ = c.wait()
-		if err := d.deleteGroup(detached(r), c.group); err != nil {
-			return fmt.Errorf("group %q may still exist, so click Release again later: %w", c.group, err)
-		}
-		d.creations = d.creations[1:]
+	if err := d.deleteGroups(detached(r)); err != nil {
+		return fmt.Errorf("a group of the demonstration may still exist: %w; once that is resolved, click Release", err)
 	}
+	d.creations, d.shown = nil, nil
 	return nil
 }
 
-// deleteGroup deletes a group if it exists.
-func (d *demoChanges) deleteGroup(r *http.Request, name string) error {
+// deleteGroups deletes each group that has a demonstration's mark. That includes those of an earlier start of up.
+func (d *demoChanges) deleteGroups(r *http.Request) error {
+	for _, c := range d.creations {
+		// Ignore any other error. A failed creation can have been committed, so only the cluster state can tell.
+		if err := c.wait(); errors.Is(err, errUpdatePending) {
+			return err
+		}
+	}
+	if d.creations == nil && control.DemoGroups(d.api.Controller.Status(r.Context())) == nil {
+		return nil
+	}
+
 	hasLeader := func(s *control.Status) bool { return s.Leader != "" && s.DefaultNode() != nil }
 	status, ok := awaitStatus(r.Context(), d.api.Controller, hasLeader)
 	if !ok {
 		return errors.New("the cluster has no leader")
 	}
-	if _, unknown := status.Group(name); unknown != nil {
-		return nil
-	}
-	reply := d.api.sender(r, status.DefaultNode())(load.Message{Method: http.MethodDelete, Path: groupsPath + "/" + name})
-	if reply.Status != http.StatusOK && reply.Status != http.StatusNotFound {
-		return errorOfReply(reply)
+	for _, name := range control.DemoGroups(status) {
+		if err := d.deleteGroup(r, status.DefaultNode(), name); err != nil {
+			return err
+		}
 	}
 	return nil
+}
+
+func (d *demoChanges) deleteGroup(r *http.Request, via *control.NodeStatus, name string) error {
+	ctx, cancel := context.WithTimeout(r.Context(), updatePatience)
+	defer cancel()
+	send := d.api.sender(r.WithContext(ctx), via)
+	reply := send(load.Message{Method: http.MethodDelete, Path: groupsPath + "/" + url.PathEscape(name)})
+	switch {
+	case reply.Status == http.StatusOK || reply.Status == http.StatusNotFound:
+		return nil
+	case ctx.Err() != nil:
+		return errUpdatePending
+	}
+	return errorOfReply(reply)
 }

@@ -20,10 +20,11 @@ var (
 	errUnsettled = errors.New("there is no leader, or the nodes have different state versions: heal the cluster first")
 )
 
-// demoObstacle returns why a demonstration cannot start, or nil. The previous demonstration must have been undone,
-// so that everything in the status is the user's.
-func demoObstacle(s *control.Status, asFirstLimit bool) error {
-	isHeld := func(n control.NodeStatus) bool { return n.Report != nil && len(n.Holds) > 0 }
+// obstacle returns why a demonstration cannot start, or nil. It ignores the hold and the groups of the previous one.
+func (d *demo) obstacle(s *control.Status, asFirstLimit bool) error {
+	isUsers := func(f *control.Fault) bool { return f.ID != d.changes.holdID }
+	// The nodes also report holds that were requested from them directly, but not whose those are.
+	isHeld := func(n control.NodeStatus) bool { return d.changes.holdID == "" && n.Report != nil && len(n.Holds) > 0 }
 	limited := limitedGroups(s)
 	switch {
 	case !s.AllowFaults:
@@ -32,25 +33,25 @@ func demoObstacle(s *control.Status, asFirstLimit bool) error {
 		return fmt.Errorf("only a cluster's first limit is late, and this cluster has a limit for %s. "+
 			"To see a late limit, start a cluster without limits: wlmsim up --allow-faults, with no --data-dir or --scenario",
 			english.List(limited, maxNamedGroups))
-	case len(s.Faults) > 0 || slices.ContainsFunc(s.Nodes, isHeld):
+	case slices.ContainsFunc(s.Faults, isUsers) || slices.ContainsFunc(s.Nodes, isHeld):
 		// The demonstration's update would run into the fault, and could leave the user's held node in a lag.
 		return errors.New("the demonstration needs a cluster without faults: heal yours first")
 	case s.Injected != "":
 		// The burst would get the injected errors, and could use them up.
 		return errInjected
 	}
-	for _, name := range DemoGroups() {
-		if _, unknown := s.Group(name); unknown == nil {
+	for _, name := range []string{demoGroup, earlierGroup} {
+		if g, unknown := s.Group(name); unknown == nil && !g.Demo {
 			return fmt.Errorf("the demonstration needs the name %q for a group of its own: delete that group first", name)
 		}
 	}
 	return nil
 }
 
-// limitedGroups returns a phrase such as `group "g"` for each group that has a limit.
+// limitedGroups returns a phrase such as `group "g"` for each of the user's groups that has a limit.
 func limitedGroups(s *control.Status) (groups []string) {
 	for _, g := range control.NewestOf(s).Groups {
-		if g.NodeLimit+g.SharedLimit > 0 {
+		if g.NodeLimit+g.SharedLimit > 0 && !g.Demo {
 			groups = append(groups, "group "+strconv.Quote(g.Name))
 		}
 	}
@@ -80,7 +81,7 @@ func nodeToHold(s *control.Status) string {
 func demoGroupOn(s *control.Status, node string) *control.Group {
 	if n := s.Node(node); n != nil && n.Report != nil {
 		for _, g := range n.Groups {
-			if g.Name == demoGroup {
+			if g.Name == demoGroup && g.Demo {
 				return &g
 			}
 		}
