@@ -3,7 +3,6 @@
 package cli
 
 import (
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -87,15 +86,11 @@ func TestSecondInterruptEndsTheCommand(t *testing.T) {
 	writeFiles(t, dir, map[string]string{"a.yaml": passingScenario + "load: {l: {trace: t.csv}}\n", "t.csv": "time\n0s\n"})
 	folder := filepath.Join(dir, "out", "a.3.10.0")
 	require.NoError(t, os.MkdirAll(folder, 0o777))
-	require.NoError(t, unix.Mkfifo(filepath.Join(folder, campaign.ResultFile), 0o600))
 	require.NoError(t, unix.Mkfifo(filepath.Join(folder, "wlmsim-written.txt"), 0o600))
-	result, err := os.OpenFile(filepath.Join(folder, campaign.ResultFile), os.O_RDONLY|unix.O_NONBLOCK, 0)
-	require.NoError(t, err)
-	defer result.Close()
 	got := runIn(t, dir, func(c *exec.Cmd) {
 		awaitWhileRunning(t, c, func() bool { // The command saves the run's result before the trace.
-			saved, _ := io.ReadAll(result)
-			return len(saved) > 0
+			_, err := os.Stat(filepath.Join(folder, campaign.ResultFile))
+			return err == nil
 		})
 		go func() {
 			for c.Process.Signal(os.Interrupt) == nil {

@@ -68,7 +68,9 @@ func TestOnlyALeftoverGoroutineIsReportedAsOne(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			if inChildProcess() { // The goroutines of a failed run stay behind.
 				plugin := func(ctx context.Context, _ string) simtest.Plugin { return row.plugin(ctx) }
-				simtest.Run(t, simtest.Options{Scenario: small + limitOfOne, Plugin: plugin}, row.body)
+				// With fast detection, an update returns although a listener blocks, so only the end of the run finds that.
+				fast := []string{"cluster.failure_detection=fast"}
+				simtest.Run(t, simtest.Options{Scenario: small + limitOfOne, Set: fast, Plugin: plugin}, row.body)
 				return
 			}
 			out := outputOfChildProcess(t)
