@@ -15,7 +15,7 @@ type realLimit int
 const (
 	// noRealLimit means that the group has no limit, or that the import has not seen the cluster.
 	noRealLimit realLimit = iota
-	// limitHidesNothing means that the limit kept no search out of the file. It is in monitor mode, or an exact log
+	// limitHidesNothing means that the limit kept no search out of the file. It is not enforced, or an exact log
 	// stays far below it, or the file is a recording, which has the throttled searches too.
 	limitHidesNothing
 	// activeLimit means that the limit may have throttled searches which the file lacks.
@@ -39,7 +39,7 @@ func (q *Question) realLimitsOf(plain *scenario.File) map[string]realLimit {
 			all[g.Name] = activeLimit
 		case !q.sawCluster() || (g.NodeLimit <= 0 && g.SharedLimit <= 0):
 			all[g.Name] = noRealLimit
-		case !isEnforced || recordformat.Is(plain) || q.logShowsIdle(g, count()):
+		case !isEnforced || q.imported().LimitsNotEnforced || recordformat.Is(plain) || q.logShowsIdle(g, count()):
 			all[g.Name] = limitHidesNothing
 		default:
 			all[g.Name] = activeLimit
