@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hashicorp/yamux"
 	"github.com/stretchr/testify/require"
 )
 
@@ -53,18 +52,4 @@ func TestInvalidKeptPacketIsNotDelivered(t *testing.T) {
 		require.Equal(t, keptHello, string(reply))
 		require.NoError(t, conn.Close())
 	}
-}
-
-// Earlier releases pass every connection to yamux.
-func TestOlderNodeDeclinesAKeptConnection(t *testing.T) {
-	near, far := net.Pipe()
-	defer near.Close()
-	config := yamux.DefaultConfig()
-	config.LogOutput = io.Discard
-	session, err := yamux.Server(far, config)
-	require.NoError(t, err)
-	defer session.Close()
-	_, err = io.WriteString(near, keptHello)
-	require.NoError(t, err)
-	require.False(t, readHello(near))
 }

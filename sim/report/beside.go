@@ -48,13 +48,7 @@ func Beside(w io.Writer, simulated, real *result.Result, o Options) error {
 // foundValue returns the values that an expectation found, without their names. That is enough in a
 // table row that already shows the expectation.
 func foundValue(c *result.Check) string {
-	values := c.Values
-	if c.Kind == "" {
-		// Parse the values out of Found. A check has no Kind if it was built by code for an earlier release, which
-		// sets only Found.
-		values = recoverOperands(c.Found)
-	}
-	return clean(cmp.Or(strings.Join(values.Items(), ", "), c.Found))
+	return clean(cmp.Or(strings.Join(c.Values.Items(), ", "), c.Found))
 }
 
 // found returns a table cell for the check in r that has the same name and line as like. The cell
