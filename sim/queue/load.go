@@ -42,7 +42,7 @@ type request struct {
 func (l *source) start() {
 	from := time.Duration(l.spec.From)
 	for client := range uint64(l.spec.Clients) {
-		if delay, sends := load.FirstDelay(l.plan, client); sends {
+		if delay, sends := l.plan.FirstDelay(client); sends {
 			l.after(from+delay, eventFunc(func() { l.send(l.plan.OfClient(client, 0)) }))
 		}
 	}
@@ -103,7 +103,7 @@ func (r *request) classWithHeader(header string) *searchClass {
 
 // senderOf returns the sender for a request's principal, and creates it on first use.
 func (l *source) senderOf(s *load.Request) *sender {
-	principal := load.PrincipalOf(&s.Planned)
+	principal := s.Planned.Principal()
 	key := principal.CacheKey()
 	from := l.senders[key]
 	if from == nil {
@@ -158,7 +158,7 @@ func (r *request) endAttempt(response load.Response) {
 func (r *request) end() {
 	r.lastEnd = r.now
 	for s := range r.Request.Searches {
-		r.eachTally(func(t *load.Tally) { load.CountEnd(t, s) })
+		r.eachTally(func(t *load.Tally) { t.CountEnd(s) })
 		if r.observer != nil {
 			r.observer(r.spec.Name, r.class.groupName, s)
 		}

@@ -64,7 +64,7 @@ type Totals struct {
 
 // TotalsOf returns the current counts of a tally, which must have CountOnly set.
 func TotalsOf(name string, t *load.Tally) Totals {
-	counts, latency := load.Snapshot(t)
+	counts, latency := t.Snapshot()
 	return Totals{name, searchesOf(counts), latency}
 }
 

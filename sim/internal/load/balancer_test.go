@@ -57,7 +57,7 @@ func TestAFailoverIsAnAttemptAfterNoResponse(t *testing.T) {
 		var got []string
 		for _, status := range []int{429, 0, 429, 0, 0, 200} {
 			r.BeginAttempt(0)
-			got = append(got, load.FailedOverFrom(&r))
+			got = append(got, r.FailedOverFrom())
 			r.EndAttempt(0, load.Response{Status: status})
 		}
 		require.Equal(t, want, got, via)

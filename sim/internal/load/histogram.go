@@ -36,7 +36,7 @@ func (h Histogram) Percentile(percent uint64) *int64 {
 
 // Snapshot returns a copy of a tally's counts, and of its histogram of latencies. The histogram is empty unless
 // [Tally.CountOnly] is set.
-func Snapshot(t *Tally) (outcome.Counts, Histogram) {
+func (t *Tally) Snapshot() (outcome.Counts, Histogram) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	rounded := Histogram{}

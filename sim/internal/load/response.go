@@ -23,8 +23,8 @@ type Response struct {
 	TimedOut     bool // the search's timeout cut the work on some shard short
 	Disconnected bool // the client had stopped waiting
 
-	// Items has the responses to the items of a multi-search with status 200. It is a pointer because package
-	// world exports Response, which must stay comparable.
+	// Items has the responses to the items of a multi-search with status 200. It is a pointer, which keeps
+	// Response small and comparable.
 	Items *[]Response
 }
 

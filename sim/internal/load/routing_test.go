@@ -76,8 +76,8 @@ func TestOnlyLoadsBehindTheBalancerShareTurnsAndAvoidedNodes(t *testing.T) {
 	first, second, apart := plans[0], plans[1], plans[2]
 	got := []string{sendNext(first, 0, 0), sendNext(second, 0), sendNext(apart, 0), sendNext(first, 0), sendNext(second, 0)}
 	require.Equal(t, []string{"c1 c2", "c3", "c1", "c4", "c2"}, got)
-	require.False(t, load.Predictable(second))
-	require.True(t, load.Predictable(apart))
+	require.False(t, second.Predictable())
+	require.True(t, apart.Predictable())
 }
 
 func TestBalancerWithoutCoordinatorsUsesTheDataNodes(t *testing.T) {
@@ -223,7 +223,7 @@ func TestTimeoutAvoidsANodeAndCancellationDoesNot(t *testing.T) {
 		r.BeginAttempt(0)
 		if r.EndAttempt(time.Second, load.Response{Disconnected: true}) {
 			r.BeginAttempt(time.Second)
-			require.Empty(t, load.FailedOverFrom(&r), "a slow node is not away")
+			require.Empty(t, r.FailedOverFrom(), "a slow node is not away")
 		}
 		require.Equal(t, want, sendNext(p, 2*time.Second), keys)
 	}

@@ -27,12 +27,11 @@ func (p *Plan) usesSeed() bool {
 		return true
 	}
 	lacksTime := func(row scenario.Traced) bool { return row.Duration <= 0 && row.ServiceTime < 0 }
-	return slices.ContainsFunc(p.rows, lacksTime) || DrawsNodes(p)
+	return slices.ContainsFunc(p.rows, lacksTime) || p.DrawsNodes()
 }
 
-// DrawsNodes reports whether the seed chooses the coordinator of any search in the trace that a plan replays. Like
-// [Predictable], it is a function because a method would become public API.
-func DrawsNodes(p *Plan) bool {
+// DrawsNodes reports whether the seed chooses the coordinator of any search in the trace that a plan replays.
+func (p *Plan) DrawsNodes() bool {
 	lacksNode := func(row scenario.Traced) bool { return p.via.traced == nil || !slices.Contains(p.via.nodes, row.Node) }
 	return p.via.random && len(p.via.nodes) > 1 && slices.ContainsFunc(p.rows, lacksNode)
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/wlmsim/wlmsim/internal/throttleby"
 	"github.com/wlmsim/wlmsim/sim/internal/control"
 	"github.com/wlmsim/wlmsim/sim/internal/load"
-	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/wlm"
 )
@@ -150,8 +149,8 @@ func (r *BurstResult) count(reply load.Reply) {
 	response := reply.Response()
 	r.Count(response)
 	ended := response.Outcome()
-	byAllShards := outcome.IsServed(ended) && !response.Partial
-	if outcome.IsError(ended) || r.Failure == "" && !byAllShards && !response.Throttled {
+	byAllShards := ended.IsServed() && !response.Partial
+	if ended.IsError() || r.Failure == "" && !byAllShards && !response.Throttled {
 		r.Failure = errorOfReply(reply).Error()
 	}
 }
