@@ -63,8 +63,8 @@ func hasLoad(loads []Totals, name string) bool {
 }
 
 // AddLoad gives a load a name, and shows it in the status, the history and the log until end is called. It fails if
-// too many loads are running. It is not a method, because the public API exposes the methods of a Controller.
-func AddLoad(c *Controller, description string, tally *load.Tally) (name string, end func(), err error) {
+// too many loads are running.
+func (c *Controller) AddLoad(description string, tally *load.Tally) (name string, end func(), err error) {
 	name, err = c.added.add(tally, (*c.loads.Load())())
 	if err != nil {
 		return "", nil, err
@@ -89,8 +89,9 @@ func LoadStarted(name, description string) string {
 }
 
 // SharedSlots returns the semaphore that bounds the requests in flight of all loads that send without waiting for
-// responses; see [ShowSlots]. If no scenario has supplied one, the first call creates it with the capacity count.
-func SharedSlots(c *Controller, count int) chan struct{} {
+// responses; see [Controller.ShowSlots]. If no scenario has supplied one, the first call creates it with the
+// capacity count.
+func (c *Controller) SharedSlots(count int) chan struct{} {
 	c.slots.CompareAndSwap(nil, new(make(chan struct{}, count)))
 	return *c.slots.Load()
 }

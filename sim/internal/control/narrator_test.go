@@ -40,7 +40,7 @@ func TestSearchesThatHangAreCountedAsInFlight(t *testing.T) {
 func TestFullSlotsAreShownAndLoggedOncePerStall(t *testing.T) {
 	withCluster(t, func(t *testing.T, f fixture) {
 		slots, lines := make(chan struct{}, 2), make(chan string, 100)
-		control.ShowSlots(f.Controller, slots)
+		f.Controller.ShowSlots(slots)
 		go f.Watch(t.Context(), func(line string) { lines <- line })()
 		slots <- struct{}{}
 		for range 2 {

@@ -55,7 +55,7 @@ func changedSwitches(profile string, switches wlm.Switches) map[string]string {
 }
 
 // ProfileText returns a line that ends like "profile reviewed, with acquire=rollback", or "" for the status of an
-// earlier release. It is not a method, because package simtest exports Status.
+// earlier release.
 func ProfileText(s *Status) string {
 	if s.Profile == "" {
 		return ""

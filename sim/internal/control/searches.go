@@ -36,7 +36,7 @@ func searchesOf(c outcome.Counts) Searches {
 	}
 }
 
-// CountsOf converts s to [outcome.Counts]. It is not a method, because package simtest exports Searches.
+// CountsOf converts s to [outcome.Counts].
 func CountsOf(s Searches) outcome.Counts {
 	c := outcome.With429s(int(s.Throttled), int(s.Rejected), s.Causes)
 	c.SetServed(int(s.Served+s.Partial), int(s.Partial), int(s.TimedOut), int(s.PartialTimedOut))

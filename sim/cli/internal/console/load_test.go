@@ -222,7 +222,7 @@ func TestLoadWithoutFreeSlotsEndsOnTimeAndCountsWhatItSkipped(t *testing.T) {
 
 	withScriptedNodes(t, func(s *scriptedNodes) {
 		slots := make(chan struct{}, 10)
-		control.ShowSlots(s.Controller, slots) // as a scenario does
+		s.Controller.ShowSlots(slots) // as a scenario does
 		s.takes = time.Hour
 		began := time.Now()
 		r := s.startLoad(body, nil).result()
