@@ -41,8 +41,8 @@ func (o NodeOptions) nodeConfig(self identity, seed uint64) node.Config {
 // addNetworks configures the Raft, gossip, HTTP and cross-cluster traffic of c to use the sockets s. It returns
 // the host that injects faults into them, or nil unless faults are allowed.
 func (o NodeOptions) addNetworks(c *node.Config, s *sockets, raftTLS, httpTLS *tls.Config) *livenet.Host {
-	if o.observer != nil {
-		s.http = o.observer.Listener(o.Name, s.http)
+	if o.Observer != nil {
+		s.http = o.Observer.Listener(o.Name, s.http)
 	}
 	if o.HTTPBarrier != nil {
 		s.http = o.HTTPBarrier.Listener(s.http)
@@ -88,9 +88,9 @@ func (n *Node) addCallbacks(c *node.Config, o NodeOptions) {
 
 	c.OnCommit = n.modeChanges.Add
 	c.Front = n.meter.Front
-	if o.observer != nil {
+	if o.Observer != nil {
 		c.Front = func(c rest.Cluster, s rest.Searcher) (rest.Cluster, rest.Searcher) {
-			return n.meter.Front(o.observer.Front(o.Name, c, s))
+			return n.meter.Front(o.Observer.Front(o.Name, c, s))
 		}
 	}
 
