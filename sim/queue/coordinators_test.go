@@ -16,7 +16,7 @@ groups: {g: {node_limit: 4}}
 load: {l: {group: g, burst: 60, takes: 1s}}`))
 	require.NoError(t, err)
 	for down, served := range map[string]int{"": 3 * 4, "c1": 2 * 4} {
-		r, err := queue.RunWithout(down, f, 1)
+		r, err := queue.RunContext(t.Context(), f, 1, queue.Options{Down: down})
 		require.NoError(t, err)
 		require.Equal(t, served, r.Searches.Served)
 		require.Zero(t, r.Searches.Partial, "coordinators hold no shards")

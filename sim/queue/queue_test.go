@@ -82,7 +82,7 @@ load:
 	require.Equal(t, 0.5, meanMetrics(t, 1, fastModel(f))["impatient"].Served, "fast model")
 }
 
-// RunWithout must agree with a full simulation in which the node has crashed and clients use the other nodes.
+// Options.Down must agree with a full simulation in which the node has crashed and clients use the other nodes.
 func TestModelMatchesFullSimulationWithNodeDown(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -98,7 +98,9 @@ steps: [{at: 0s, crash: d1}]
 		require.NoError(t, err)
 		f, err := scenario.Parse("all.yaml", fmt.Appendf(nil, file, replicas, "[d1, d2, d3]"))
 		require.NoError(t, err)
-		down := meanMetrics(t, 2, func(seed uint64) (*result.Result, error) { return queue.RunWithout("d1", f, seed) })["l"]
+		down := meanMetrics(t, 2, func(seed uint64) (*result.Result, error) {
+			return queue.RunContext(t.Context(), f, seed, queue.Options{Down: "d1"})
+		})["l"]
 		requireNear(t, meanMetrics(t, 2, fullSimulation(crashed))["l"], down, 4, 0.15) // With so few seeds, full runs themselves vary by a percentage point.
 		require.Greater(t, down.Refused, 2*meanMetrics(t, 2, fastModel(f))["l"].Refused)
 	}
@@ -163,7 +165,7 @@ func TestCanceledContextEndsARun(t *testing.T) {
 	require.NoError(t, err)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	_, err = queue.RunContext(ctx, "", f, 1)
+	_, err = queue.RunContext(ctx, f, 1, queue.Options{})
 	require.ErrorIs(t, err, context.Canceled)
 }
 

@@ -97,9 +97,9 @@ func TestSeedsHaveEqualResultsWhereOneIsSkipped(t *testing.T) {
 				return
 			}
 			skipped++
-			first, err := queue.RunWithout(down, f, random.Uint64())
+			first, err := queue.RunContext(t.Context(), f, random.Uint64(), queue.Options{Down: down})
 			require.NoError(t, err)
-			second, err := queue.RunWithout(down, f, random.Uint64())
+			second, err := queue.RunContext(t.Context(), f, random.Uint64(), queue.Options{Down: down})
 			require.NoError(t, err)
 			second.Seed = first.Seed
 			require.Equal(t, first, second, "with %q down", down)

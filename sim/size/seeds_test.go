@@ -12,7 +12,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/internal/testenv"
-	"github.com/wlmsim/wlmsim/sim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/queue"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/sim/size"
@@ -39,10 +38,10 @@ func TestSeedIsSkippedOnlyIfItWouldRepeatTheFirstRun(t *testing.T) {
 			q, err := size.Read(path, size.Options{Set: []string{test.set, limit + ",3"}, Runs: seeds, Seed: 7})
 			require.NoError(t, err)
 			simulated, progress := 0, 0
-			ctx := load.WithObserver(t.Context(), func(string, string, *load.Request) { simulated++ })
-			r, err := q.Answer(ctx, 1, func() { progress++ })
+			q.OnSimulation(func() { simulated++ })
+			r, err := q.Answer(t.Context(), 1, func() { progress++ })
 			require.NoError(t, err)
-			require.Equal(t, len(r.Sizing.Lines)*test.runs*searches, simulated)
+			require.Equal(t, len(r.Sizing.Lines)*test.runs, simulated)
 			require.Equal(t, q.Runs(), progress)
 
 			f, err := scenario.Read(path, test.set, limit)
