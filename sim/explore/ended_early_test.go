@@ -8,7 +8,6 @@ import (
 
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/explore"
-	"github.com/wlmsim/wlmsim/sim/internal/progresstext"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -46,13 +45,13 @@ func TestStoppedExplorationPassesOnlyWhatOneScheduleDecides(t *testing.T) {
 
 	cancelled, cancel := context.WithCancel(t.Context())
 	cancel()
-	for name, ctx := range map[string]context.Context{
-		"cancelled": cancelled,
-		"by a hook": progresstext.WithUntil(t.Context(), func(int, func() *result.Result) bool { return true }),
+	for name, o := range map[string]explore.Options{
+		"cancelled": {Context: cancelled},
+		"by a hook": {Context: t.Context(), Stop: stopAtOnce},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r, err := explore.Run(f, explore.Options{Context: ctx})
-			require.Equal(t, ctx.Err(), err)
+			r, err := explore.Run(f, o)
+			require.Equal(t, o.Context.Err(), err)
 			require.Equal(t, 1, r.Exploration.Schedules)
 			require.Equal(t, check.Inconclusive, r.Verdict)
 			expectations, invariants := decided(r)
@@ -79,7 +78,8 @@ func TestStoppedExplorationKeepsAViolationThatTheFileRequires(t *testing.T) {
 	const file = "profile: submitted\nbreaks: {submitted: [principal_stays]}\nexplore:\n  node: m1\n" +
 		"  actors: {a: [{search: a, group: g, user: alice}], b: [{search: b, group: g, user: bob}]}\n" +
 		"groups: {g: {node_limit: 1, attribute: username}}"
-	ctx := progresstext.WithUntil(t.Context(), func(int, func() *result.Result) bool { return true })
-	expectations, _ := decided(run(t, parse(t, file), explore.Options{Context: ctx}))
+	expectations, _ := decided(run(t, parse(t, file), explore.Options{Stop: stopAtOnce}))
 	require.Equal(t, []check.Verdict{check.Passed}, expectations)
 }
+
+func stopAtOnce(int, func() *result.Result) bool { return true }

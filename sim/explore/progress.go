@@ -98,8 +98,7 @@ func (ex *explorer) reportUnmerged(finished <-chan executionResult) {
 	// Merge the results into a copy of the explorer, because they arrive here in any order. The caller later merges
 	// them into ex in the right order.
 	preview := *ex
-	preview.options.Progress, preview.options.Until = nil, nil
-	preview.options.Context = progresstext.WithUntil(ex.options.Context, nil)
+	preview.options.Progress, preview.options.Until, preview.options.Stop = nil, nil, nil
 	preview.outcomes, preview.failures = cloneEntries(ex.outcomes), cloneEntries(ex.failures)
 	preview.unexercised, preview.groupNames = slices.Clone(ex.unexercised), maps.Clone(ex.groupNames)
 
@@ -124,11 +123,9 @@ func cloneEntries[V any](m map[string]*V) map[string]*V {
 	return clone
 }
 
-// reportProgress passes the exploration's progress to the callback that [progresstext.WithWatcher] has put in
-// the context, if there is one.
+// reportProgress passes the exploration's progress to [Options.Watch], if that is set.
 func (ex *explorer) reportProgress() {
-	report := progresstext.WatcherOf(ex.options.Context)
-	if report == nil {
+	if ex.options.Watch == nil {
 		return
 	}
 
@@ -143,7 +140,7 @@ func (ex *explorer) reportProgress() {
 	if limit := ex.options.Schedules; ex.singleNode && limit > 0 && e.Done+e.Left >= limit {
 		e.Left, e.Growing = limit-e.Done, false
 	}
-	report(e)
+	ex.options.Watch(e)
 }
 
 // resultIfStopped returns the result that the exploration would have if it ended now. A required outcome that is

@@ -47,11 +47,11 @@ func TestStopKeepsTheFailureOfTheRunningSchedule(t *testing.T) {
 	for _, row := range contests {
 		t.Run(row.name, func(t *testing.T) {
 			var last progresstext.Exploration
-			ctx := progresstext.WithWatcher(t.Context(), func(e progresstext.Exploration) { last = e })
-			ctx, stopAt := stoppable(t, ctx, 10)
+			watch := func(e progresstext.Exploration) { last = e }
+			ctx, stopAt := stoppable(t, 10)
 
 			f := parse(t, row.file+"expect: [never: a == 429]")
-			r, err := explore.Run(f, explore.Options{Context: ctx, Reached: stopAt, Workers: 1})
+			r, err := explore.Run(f, explore.Options{Context: ctx, Watch: watch, Reached: stopAt, Workers: 1})
 
 			require.ErrorIs(t, err, context.Canceled)
 			require.Equal(t, check.Failed, r.Verdict)
@@ -71,11 +71,11 @@ func TestStopReportsAFailureWhileAnotherScheduleStillRuns(t *testing.T) {
 	held, release := context.WithTimeout(t.Context(), time.Minute)
 	defer release()
 	released := held.Done() // A channel that was made in a bubble could not be closed from outside.
-	ctx = progresstext.WithWatcher(ctx, func(e progresstext.Exploration) {
+	watch := func(e progresstext.Exploration) {
 		if e.Failure != nil {
 			release()
 		}
-	})
+	}
 
 	var begun atomic.Int64
 	journal := func(schedule string) {
@@ -86,7 +86,7 @@ func TestStopReportsAFailureWhileAnotherScheduleStillRuns(t *testing.T) {
 			<-released
 		}
 	}
-	r, err := explore.Run(f, explore.Options{Context: ctx, Journal: journal, Workers: 2})
+	r, err := explore.Run(f, explore.Options{Context: ctx, Watch: watch, Journal: journal, Workers: 2})
 
 	require.ErrorIs(t, err, context.Canceled)
 	require.ErrorIs(t, held.Err(), context.Canceled, "the failure has waited for the held schedule")
@@ -114,8 +114,8 @@ func TestSlowScheduleDoesNotChangeWhichOthersRun(t *testing.T) {
 }
 
 // stoppable returns a context, and a hook that ends it in the middle of the nth schedule with a 429.
-func stoppable(t *testing.T, parent context.Context, n int) (context.Context, func(probe.Step)) {
-	ctx, cancel := context.WithCancel(parent)
+func stoppable(t *testing.T, n int) (context.Context, func(probe.Step)) {
+	ctx, cancel := context.WithCancel(t.Context())
 	t.Cleanup(cancel)
 	return ctx, func(step probe.Step) {
 		if step != probe.Rejected {
@@ -130,8 +130,8 @@ func stoppable(t *testing.T, parent context.Context, n int) (context.Context, fu
 
 // watched explores a file, and also returns all its progress.
 func watched(t *testing.T, file string, schedules int) (r *result.Result, all []progresstext.Exploration) {
-	ctx := progresstext.WithWatcher(t.Context(), func(e progresstext.Exploration) { all = append(all, e) })
-	r = run(t, parse(t, file), explore.Options{Context: ctx, Schedules: schedules})
+	watch := func(e progresstext.Exploration) { all = append(all, e) }
+	r = run(t, parse(t, file), explore.Options{Watch: watch, Schedules: schedules})
 	return r, all
 }
 

@@ -30,8 +30,7 @@ func TestExploreLogsItsProgressAndStillWatchesTheDeadline(t *testing.T) {
 
 	synctest.Test(t, func(t *testing.T) {
 		log, watched := &logLines{TB: t}, 0
-		ctx := progresstext.WithWatcher(t.Context(), func(progresstext.Exploration) { watched++ })
-		report := progresstext.WatcherOf(logProgress(log, explore.Options{Context: ctx}))
+		report := logProgress(log, explore.Options{Watch: func(progresstext.Exploration) { watched++ }})
 		for done := 1; done <= 7; done++ {
 			time.Sleep(5 * time.Second)
 			report(progresstext.Exploration{Done: done, Left: 10 - done, Growing: done < 5})

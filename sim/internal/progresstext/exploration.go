@@ -1,7 +1,6 @@
 package progresstext
 
 import (
-	"context"
 	"fmt"
 	"time"
 
@@ -49,18 +48,4 @@ func (e Exploration) position(took time.Duration) string {
 		return text
 	}
 	return fmt.Sprintf("%s, about %v left", text, left.Truncate(time.Second))
-}
-
-type watcherKey struct{}
-
-// WithWatcher returns a context that makes an exploration report its progress to watch. The calls come
-// from the goroutine that started the exploration.
-func WithWatcher(ctx context.Context, watch func(Exploration)) context.Context {
-	return context.WithValue(ctx, watcherKey{}, watch)
-}
-
-// WatcherOf returns the function that was given to [WithWatcher], or nil.
-func WatcherOf(ctx context.Context) func(Exploration) {
-	watch, _ := ctx.Value(watcherKey{}).(func(Exploration))
-	return watch
 }
