@@ -13,7 +13,7 @@ import (
 )
 
 // stopped reports whether [Run] has stopped the cluster.
-func (c *Cluster) stopped() bool { return c.player().Stopped() }
+func (c *Cluster) stopped() bool { return c.engine.Player().Stopped() }
 
 // rejectAfterRun fails the test if [Run] has already stopped the cluster, and reports whether it has. call is the
 // name of the calling method, for the message. If the result is true, that method must return at once.

@@ -55,7 +55,7 @@ func TestHoldsExplainTheirFilters(t *testing.T) {
 			c.Hold("m1", row.step, row.filter)
 			search := c.Search(simtest.Search{Group: "g"})
 			time.Sleep(time.Second)
-			assert.Regexp(t, row.want, c.DescribeHolds())
+			assert.Regexp(t, row.want, simtest.EngineOf(c).DescribeHolds())
 			c.Release("m1", row.step)
 			search.Wait()
 		}
@@ -63,7 +63,7 @@ func TestHoldsExplainTheirFilters(t *testing.T) {
 		c.Hold("m1", probe.Merge, probe.Filter{Group: "g"})
 		c.Ask("delete_group: g")
 		c.PutGroup("m1", simtest.Group{Name: "g", NodeLimit: 1}).Wait()
-		assert.Contains(t, c.DescribeHolds(), "group g has got another ID")
+		assert.Contains(t, simtest.EngineOf(c).DescribeHolds(), "group g has got another ID")
 	})
 }
 
@@ -91,7 +91,7 @@ func TestFilterIsCalledImpossibleOnlyIfTheStepLacksItsField(t *testing.T) {
 				{Group: "g"}: e.Group, {Search: "page"}: e.Search, {Listener: cmp.Or(e.Listener, "wlm")}: e.Listener,
 			} {
 				c.Hold("m1", step, filter)
-				assert.Equal(t, value == "", strings.Contains(c.DescribeHolds(), "can never match"), "%s, %+v", step, filter)
+				assert.Equal(t, value == "", strings.Contains(simtest.EngineOf(c).DescribeHolds(), "can never match"), "%s, %+v", step, filter)
 				c.Release("m1", step)
 			}
 		})

@@ -25,6 +25,9 @@ import (
 // Record do nothing, and a method that needs a running node returns an error.
 type Cluster struct{ w *world }
 
+// Player returns the player of the run's steps.
+func (c *Cluster) Player() *player.Player { return c.w.player }
+
 // Context returns a context that is cancelled at the end of the run.
 func (c *Cluster) Context() context.Context { return c.w.player.Context() }
 

@@ -38,9 +38,6 @@ type Explorer interface {
 // execution has new nodes, and interleaves their goroutines differently.
 type Exploration struct {
 	setup
-	// ledgerRef lets package explore read the notes and what each search has encountered, without an
-	// exported method; see [player.LedgerRef].
-	ledgerRef
 
 	// When a single node is explored, every execution begins with the same setup writes. They
 	// create the file's groups, rules and indices, and perform the writes at the start of the
@@ -57,7 +54,8 @@ type Exploration struct {
 	decodedStates sync.Pool
 }
 
-type ledgerRef = player.LedgerRef
+// Ledger returns the notes and what each search has encountered, which all executions share.
+func (x *Exploration) Ledger() *player.Ledger { return x.ledger }
 
 // NewExploration prepares the exploration of a scenario file. The file must have an "explore"
 // section, and its defaults filled in; see [scenario.File.Filled].
@@ -72,7 +70,6 @@ func NewExploration(f *scenario.File) (*Exploration, error) {
 		return nil, err
 	}
 	x.ledger = player.NewLedger(x.script)
-	x.ledgerRef = x.ledger.Ref()
 	if f.Explore.Node != "" {
 		x.removeDurations()
 	}

@@ -1,0 +1,6 @@
+package simtest
+
+import "github.com/wlmsim/wlmsim/sim/world"
+
+// EngineOf returns the simulation behind a cluster.
+func EngineOf(c *Cluster) *world.Cluster { return c.engine }
