@@ -122,17 +122,17 @@ func expandAssignments(read scenarioReader, path string, set []string) (lists []
 	f, err = read(path, firsts...)
 	for i, assignment := range set {
 		lists = append(lists, []string{assignment})
-		faults, _ := errors.AsType[scenario.Faults](err)
+		errs, _ := errors.AsType[scenario.ValidationErrors](err)
 		key, text, _ := strings.Cut(assignment, "=")
 		listed := setvalues.Split(text)
-		if len(faults) == 0 || len(listed) == 1 {
+		if len(errs) == 0 || len(listed) == 1 {
 			continue
 		}
 		firsts[i] = key + "=" + listed[0]
 		tried, triedErr := read(path, firsts...)
-		left, _ := errors.AsType[scenario.Faults](triedErr)
-		inAssignment := func(f scenario.Fault) bool { return f.Text == assignment }
-		if len(left) >= len(faults) && !slices.ContainsFunc(faults, inAssignment) {
+		left, _ := errors.AsType[scenario.ValidationErrors](triedErr)
+		inAssignment := func(f scenario.ValidationError) bool { return f.Text == assignment }
+		if len(left) >= len(errs) && !slices.ContainsFunc(errs, inAssignment) {
 			firsts[i] = assignment
 			continue
 		}

@@ -91,11 +91,11 @@ expect:
 	require.NoError(t, patched.Playable(file))
 }
 
-// named returns the lines and messages of the faults of a file.
+// named returns the lines and messages of the errors in a file.
 func named(t *testing.T, err error) (all []string) {
-	var faults scenario.Faults
-	require.ErrorAs(t, err, &faults)
-	for _, f := range faults {
+	var errs scenario.ValidationErrors
+	require.ErrorAs(t, err, &errs)
+	for _, f := range errs {
 		all = append(all, fmt.Sprintf("%d %s", f.Line, f.Message))
 	}
 	return all

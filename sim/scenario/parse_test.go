@@ -52,11 +52,11 @@ var errorLine = regexp.MustCompile(`(?m)^ *\^ .*\n`)
 
 func withErrors(base, text string) string {
 	_, err := scenario.Parse("file.yaml", []byte(base+"\n"+text))
-	faults, _ := err.(scenario.Faults)
+	errs, _ := err.(scenario.ValidationErrors)
 	var b strings.Builder
 	for i, line := range strings.Split(strings.TrimSuffix(text, "\n"), "\n") {
 		b.WriteString(line + "\n")
-		for _, f := range faults {
+		for _, f := range errs {
 			if f.Line == strings.Count(base, "\n")+2+i {
 				fmt.Fprintf(&b, "%*s %s\n", f.Col, "^", f.Message)
 			}
@@ -67,9 +67,9 @@ func withErrors(base, text string) string {
 
 // Invariant 2: Parse reports all errors of a file at once.
 func TestAllErrorsOfAFileAreReportedAtOnce(t *testing.T) {
-	_, err := scenario.Parse("faults.yaml", []byte(read(t, "testdata/faults.yaml")))
-	require.IsType(t, scenario.Faults{}, err)
-	golden.Check(t, "testdata/faults.golden", err.Error()+"\n")
+	_, err := scenario.Parse("invalid.yaml", []byte(read(t, "testdata/invalid.yaml")))
+	require.IsType(t, scenario.ValidationErrors{}, err)
+	golden.Check(t, "testdata/invalid.golden", err.Error()+"\n")
 }
 
 // Invariant 2: the caret is in the right column after characters of several bytes, and a
@@ -87,8 +87,8 @@ func TestTheCaretPointsToTheError(t *testing.T) {
 
 // Very many errors, or allowed words, get a short list.
 func TestListsInErrorsAreLimited(t *testing.T) {
-	_, err := scenario.Parse("f.yaml", []byte("steps:\n"+strings.Repeat("  - {at: 1s, search: 1}\n", scenario.MaxFaults+5)))
-	require.Len(t, err, scenario.MaxFaults+5)
+	_, err := scenario.Parse("f.yaml", []byte("steps:\n"+strings.Repeat("  - {at: 1s, search: 1}\n", scenario.MaxShownErrors+5)))
+	require.Len(t, err, scenario.MaxShownErrors+5)
 	require.True(t, strings.HasSuffix(err.Error(), "and 5 more"))
 	_, err = scenario.Parse("f.yaml", []byte("cluster: {data: 100}\nsteps: [{at: 1s, search: a, via: x}]"))
 	require.ErrorContains(t, err, "m1, m2, m3, d1, d2, d3,")
@@ -232,11 +232,11 @@ func TestCommonGuessesNameTheRightKey(t *testing.T) {
 func TestCtlCommandsSuggestAValidStep(t *testing.T) {
 	for _, command := range []string{"kill", "restart", "stop", "partition", "slow", "create_group", "update_group"} {
 		_, err := scenario.Parse("f.yaml", []byte("steps: [{at: 1s, "+command+": m1, for: 5s}]"))
-		var faults scenario.Faults
-		require.ErrorAs(t, err, &faults)
-		require.Len(t, faults, 1)
-		_, example, found := strings.Cut(faults[0].Message, ", as in ")
-		require.True(t, found, faults[0].Message)
+		var errs scenario.ValidationErrors
+		require.ErrorAs(t, err, &errs)
+		require.Len(t, errs, 1)
+		_, example, found := strings.Cut(errs[0].Message, ", as in ")
+		require.True(t, found, errs[0].Message)
 		_, err = scenario.Parse("f.yaml", []byte("steps: ["+example+"]"))
 		require.NoError(t, err)
 	}

@@ -18,7 +18,7 @@ const (
 	maxShardCopies = 200_000
 	// maxChecked is the number of errors after which [checker] stops looking for more. Explaining one error can
 	// take a pass over the whole file, as a spelling suggestion does.
-	maxChecked = 2 * MaxFaults
+	maxChecked = 2 * MaxShownErrors
 )
 
 // readText returns the contents of a file, or an error if the file is longer than maxTextBytes.
@@ -39,7 +39,7 @@ func readText(open func(string) (io.ReadCloser, error), path string) ([]byte, er
 	if info, err := os.Stat(path); err == nil && info.Size() > maxTextBytes {
 		size = fmt.Sprint(info.Size())
 	}
-	return nil, Faults{{
+	return nil, ValidationErrors{{
 		File:    path,
 		Line:    1,
 		Col:     1,
@@ -74,4 +74,4 @@ func (c *checker) withinBounds() bool {
 
 // hasEnoughErrors reports whether so many errors have been found that expensive checks, such as
 // looking for spelling suggestions, should be skipped.
-func (d *decoder) hasEnoughErrors() bool { return len(d.faults) >= maxChecked }
+func (d *decoder) hasEnoughErrors() bool { return len(d.errs) >= maxChecked }

@@ -33,7 +33,7 @@ func TestErrorsOfATrace(t *testing.T) {
 		{columns + "2s,\"a,,,\n", "t.csv:2:"},
 	} {
 		_, err := scenario.ParseTrace("t.csv", []byte(test.text))
-		require.IsType(t, scenario.Faults{}, err)
+		require.IsType(t, scenario.ValidationErrors{}, err)
 		require.ErrorContains(t, err, test.want)
 	}
 }
@@ -87,7 +87,7 @@ func TestReadFindsTracesInTheFolderOfTheFile(t *testing.T) {
 	require.Equal(t, f.Trace("replay"), changed.Trace("replay"))
 
 	_, err = scenario.Read(path, "cluster.data=0")
-	require.IsType(t, scenario.Faults{}, err)
+	require.IsType(t, scenario.ValidationErrors{}, err)
 	_, err = scenario.Read(filepath.Join(dir, "none.yaml"))
 	require.ErrorIs(t, err, os.ErrNotExist)
 }
@@ -98,7 +98,7 @@ func FuzzParseTrace(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		rows, err := scenario.ParseTrace("t.csv", []byte(text))
 		if err != nil {
-			require.IsType(t, scenario.Faults{}, err)
+			require.IsType(t, scenario.ValidationErrors{}, err)
 			return
 		}
 		for _, row := range rows {

@@ -8,18 +8,18 @@ import (
 )
 
 // Warning is a place in a valid file that may not do what its author meant.
-type Warning Fault
+type Warning ValidationError
 
 func (f *File) warning(path, format string, args ...any) Warning {
-	return Warning(f.Fault(path, format, args...))
+	return Warning(f.ErrorAt(path, format, args...))
 }
 
 // Warnings returns the [File.StaticWarnings] in the form of errors, for printing: each message
 // begins with "warning: ".
-func (f *File) Warnings() (all Faults) {
+func (f *File) Warnings() (all ValidationErrors) {
 	for _, w := range f.StaticWarnings() {
 		w.Message = "warning: " + w.Message
-		all = append(all, Fault(w))
+		all = append(all, ValidationError(w))
 	}
 	return all
 }
@@ -48,7 +48,7 @@ func (f *File) StaticWarnings() []Warning {
 	}
 	warnings = slices.Concat(warnings, f.ruleWarnings(state), f.remoteWarnings(), f.stepWarnings(), f.traceWarnings(),
 		f.unmatchedRules(), f.unmatchedPatterns(), f.missingPrincipals(), f.unchargedOwners())
-	slices.SortStableFunc(warnings, func(a, b Warning) int { return comparePlaces(Fault(a), Fault(b)) })
+	slices.SortStableFunc(warnings, func(a, b Warning) int { return comparePlaces(ValidationError(a), ValidationError(b)) })
 	return warnings
 }
 

@@ -73,10 +73,10 @@ func explainUnknownGroup(err error, goalText string, names knownNames, f *scenar
 // replaceAdviceOnSteps replaces the error message of each --set option that changes a group or rule which only a
 // step creates. The original message, from package scenario, advises the user to change the step instead. That
 // would not help here, because wlmsim size ignores steps.
-func replaceAdviceOnSteps(faults scenario.Faults, f *scenario.File) {
+func replaceAdviceOnSteps(errs scenario.ValidationErrors, f *scenario.File) {
 	items := laterItems(f)
-	for i := range faults {
-		path, _, _ := strings.Cut(faults[i].Text, "=")
+	for i := range errs {
+		path, _, _ := strings.Cut(errs[i].Text, "=")
 		assignsTo := func(section, name string) bool { return strings.HasPrefix(path+".", section+"."+name+".") }
 
 		// Names can contain dots. So groups.a.b.by may refer to a group "a.b" that the file declares, instead of a
@@ -85,7 +85,7 @@ func replaceAdviceOnSteps(faults scenario.Faults, f *scenario.File) {
 			slices.ContainsFunc(f.Rules, func(r scenario.Rule) bool { return assignsTo("rules", r.Name) })
 		later := slices.IndexFunc(items, func(item laterItem) bool { return assignsTo(item.section, item.name) })
 		if later >= 0 && !isDeclared {
-			faults[i].Message = items[later].advice
+			errs[i].Message = items[later].advice
 		}
 	}
 }

@@ -25,7 +25,7 @@ type Failure struct {
 // InvalidFile is a scenario file that a command could not use.
 type InvalidFile struct {
 	Path string
-	Err  error // Err is the reason. If it is a [scenario.Faults], it has lines and columns.
+	Err  error // Err is the reason. If it is a [scenario.ValidationErrors], it has lines and columns.
 }
 
 // Write reports the failure as error annotations if format is "github", and as test cases with an error if it is
@@ -60,17 +60,17 @@ func (f Failure) Write(w io.Writer, format string) error {
 const noTime = "0.000"
 
 func (f Failure) annotate(text *strings.Builder, file InvalidFile) {
-	faults, ok := errors.AsType[scenario.Faults](file.Err)
+	errs, ok := errors.AsType[scenario.ValidationErrors](file.Err)
 	if !ok {
-		faults = scenario.Faults{{Message: file.Err.Error()}}
+		errs = scenario.ValidationErrors{{Message: file.Err.Error()}}
 	}
 	path := File(f.Printable(file.Path))
-	for _, fault := range faults[:min(len(faults), scenario.MaxFaults)] {
+	for _, e := range errs[:min(len(errs), scenario.MaxShownErrors)] {
 		// If the error lies in a --set argument or in a trace, its position does not refer to the scenario file.
 		// Annotate line 1 then, and put the position into the message.
-		position, message := fmt.Sprintf("line=%d,col=%d", max(1, fault.Line), max(1, fault.Col)), fault.Message
-		if fault.File != "" && fault.File != file.Path {
-			position, message = "line=1", fmt.Sprintf("%s:%d:%d: %s", fault.File, fault.Line, fault.Col, message)
+		position, message := fmt.Sprintf("line=%d,col=%d", max(1, e.Line), max(1, e.Col)), e.Message
+		if e.File != "" && e.File != file.Path {
+			position, message = "line=1", fmt.Sprintf("%s:%d:%d: %s", e.File, e.Line, e.Col, message)
 		}
 		fmt.Fprintf(text, "::error file=%s,%s,title=invalid scenario::%s\n", path, position, Message(f.Printable(message)))
 	}

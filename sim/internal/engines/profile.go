@@ -5,9 +5,10 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// CheckProfile returns [scenario.Faults] with an error for each initial group that the file's profile and switches
-// reject, so that no engine could set up its cluster. The parser cannot check this, because a flag may choose
-// another profile; see [scenario.File.For]. The groups of steps are not checked, since a step may expect its 400.
+// CheckProfile returns [scenario.ValidationErrors] with an error for each initial group that the file's profile and
+// switches reject, so that no engine could set up its cluster. The parser cannot check this, because a flag may
+// choose another profile; see [scenario.File.For]. The groups of steps are not checked, since a step may expect its
+// 400.
 func CheckProfile(f *scenario.File) error {
 	switches, err := f.NodeSwitches()
 	if err != nil {
@@ -18,13 +19,13 @@ func CheckProfile(f *scenario.File) error {
 
 // CheckGroups is [CheckProfile] for nodes with the given switches. f must have its defaults filled in.
 func CheckGroups(f *scenario.File, switches wlm.Switches) error {
-	var rejected scenario.Faults
+	var rejected scenario.ValidationErrors
 	check := func(path string, groups []scenario.Group) {
 		for _, g := range groups {
 			made := g.Create()
 			made.ID = g.Name
 			if err := switches.DimensionKey.Create(made).Validate(); err != nil {
-				rejected = append(rejected, f.Fault(path+g.Name,
+				rejected = append(rejected, f.ErrorAt(path+g.Name,
 					"group %q is invalid under profile %s (%v): change the group, or use another profile",
 					g.Name, f.Profile, err))
 			}

@@ -8,7 +8,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// Check returns [scenario.Faults] with the keys of a file that the engine cannot run, or nil. It reports each key
+// Check returns [scenario.ValidationErrors] with the keys of a file that the engine cannot run, or nil. It reports each key
 // that [Table] rejects, unless the key's value asks for nothing, as an empty list does. It does not report the keys
 // within a key that it has reported.
 //
@@ -16,17 +16,17 @@ import (
 // matters. Check passes each such key to obstacle, or each of its items if it is a list. obstacle returns why the
 // value cannot run, or "". It can be nil if the engine has no limited keys.
 func (e Engine) Check(f *scenario.File, obstacle func(Key) string) error {
-	var errs scenario.Faults
+	var errs scenario.ValidationErrors
 	Walk(f, func(k Key) bool {
 		entry := EntryOf(k.Name)
 		before := len(errs)
 		if entry.Rejected&e != 0 && !requestsNothing(k) {
-			errs = append(errs, f.Fault(k.Path, "%s does not support %s: %s", e, k.Path, entry.Advice))
+			errs = append(errs, f.ErrorAt(k.Path, "%s does not support %s: %s", e, k.Path, entry.Advice))
 		}
 		if entry.Limited&e != 0 {
 			for _, item := range k.items() {
 				if why := obstacle(item); why != "" {
-					errs = append(errs, f.Fault(item.Path, "%s", why))
+					errs = append(errs, f.ErrorAt(item.Path, "%s", why))
 				}
 			}
 		}
@@ -35,7 +35,7 @@ func (e Engine) Check(f *scenario.File, obstacle func(Key) string) error {
 	if errs == nil {
 		return nil
 	}
-	slices.SortFunc(errs, func(a, b scenario.Fault) int { return cmp.Or(a.Line-b.Line, a.Col-b.Col) })
+	slices.SortFunc(errs, func(a, b scenario.ValidationError) int { return cmp.Or(a.Line-b.Line, a.Col-b.Col) })
 	return errs
 }
 

@@ -8,11 +8,11 @@ import "github.com/wlmsim/wlmsim/sim/scenario"
 const comparedBytes = 1000
 
 // Set holds the validation errors and warnings that have been seen.
-type Set map[scenario.Fault]bool
+type Set map[scenario.ValidationError]bool
 
-// Add adds faults to the set, and returns those that are new, in order.
-func (s Set) Add(faults scenario.Faults) (added scenario.Faults) {
-	for _, f := range faults {
+// Add adds errors to the set, and returns those that are new, in order.
+func (s Set) Add(errs scenario.ValidationErrors) (added scenario.ValidationErrors) {
+	for _, f := range errs {
 		key := f
 		key.Text = f.Text[:min(len(f.Text), comparedBytes)]
 		if !s[key] {
