@@ -27,13 +27,7 @@ every run.`,
 				if i > 0 && item.Kind != catalog[i-1].Kind {
 					fmt.Fprintln(w)
 				}
-				label := string(item.Kind)
-				if item.Kind == scenario.NodeStep {
-					// The manual calls this kind a "named step". The value of scenario.NodeStep is
-					// public API and cannot be changed to match.
-					label = "named step"
-				}
-				fmt.Fprintf(w, "%s %s: %s\n", label, item.Name, item.Means)
+				fmt.Fprintf(w, "%s %s: %s\n", item.Kind, item.Name, item.Means)
 				for line := range strings.Lines(item.Example) {
 					fmt.Fprintf(w, "    %s", line)
 				}
