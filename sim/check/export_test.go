@@ -8,6 +8,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/wlm"
 )
 
 // Reads returns the kinds of events that a Set passes to a check.
@@ -29,4 +30,10 @@ func (s *Set) Forget(word string) {
 	v := &s.model.vocabulary
 	v.keys = slices.DeleteFunc(slices.Clone(v.keys), func(key string) bool { return key == word })
 	v.attributes = slices.DeleteFunc(slices.Clone(v.attributes), func(a cluster.Attribute) bool { return string(a) == word })
+}
+
+// All returns new checks for the named invariants, or for all invariants if no name is given, in
+// the order of [scenario.Invariants]. It panics if a name is unknown.
+func All(s wlm.Switches, names ...scenario.Invariant) []Check {
+	return checksOf(newModel(s), names)
 }

@@ -107,7 +107,7 @@ func TestSmallFileKeepsAPlantedCause(t *testing.T) {
 					failed = r
 				}
 			}
-			small, err := shrink.Run(t.Context(), f, failed, shrink.InProcess)
+			small, err := shrink.Run(t.Context(), f, failed, nil, inProcess)
 			require.NoError(t, err)
 			text := string(small.Text("small.yaml"))
 			require.Contains(t, partNames(small.File), "cause", text)

@@ -21,7 +21,7 @@ func shrinkSettles(t *testing.T, text string, run shrink.Runner) *scenario.File 
 	require.NoError(t, err)
 	failed, err := run(t.Context(), f, testenv.Seed(t))
 	require.NoError(t, err)
-	small, err := shrink.Run(t.Context(), f, failed, run)
+	small, err := shrink.Run(t.Context(), f, failed, nil, run)
 	require.NoError(t, err)
 	require.Equal(t, "settles", small.Failure.Check)
 	t.Logf("%s", scenario.Print(small.File))
@@ -30,7 +30,7 @@ func shrinkSettles(t *testing.T, text string, run shrink.Runner) *scenario.File 
 
 func requireVerdict(t *testing.T, want check.Verdict, f *scenario.File) {
 	t.Helper()
-	r, err := shrink.InProcess(t.Context(), f, f.Seed)
+	r, err := inProcess(t.Context(), f, f.Seed)
 	require.NoError(t, err)
 	require.Equal(t, want, r.Verdict)
 }
@@ -79,7 +79,7 @@ func TestHangBesideALostDiskShrinksToTheHang(t *testing.T) {
 		if err != nil {
 			return nil, err
 		}
-		return shrink.InProcess(ctx, hanging, seed)
+		return inProcess(ctx, hanging, seed)
 	}
 
 	small := shrinkSettles(t, `cluster: {nodes: 3}
@@ -124,7 +124,7 @@ func TestFileThatDestroysItsQuorumShrinksToThatStep(t *testing.T) {
 		{"crash", "{nodes: 2}", "crash: m2, disk: lost, for: 1s"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			small := shrinkSettles(t, "cluster: "+row.cluster+"\n"+others+"  - {at: 5s, "+row.step+"}", shrink.InProcess)
+			small := shrinkSettles(t, "cluster: "+row.cluster+"\n"+others+"  - {at: 5s, "+row.step+"}", inProcess)
 			require.Empty(t, small.Load)
 			require.Len(t, small.Steps, 1)
 			require.Equal(t, row.name, small.Steps[0].Name())
@@ -139,7 +139,7 @@ func TestShrinkingAddsNoFailureOfSettles(t *testing.T) {
 	f, err := scenario.Parse("f", []byte("cluster: {nodes: 3}\nsteps: [{at: 1s, leave: m3}]"))
 	require.NoError(t, err)
 	buggy := func(ctx context.Context, f *scenario.File, seed uint64) (*result.Result, error) {
-		r, err := shrink.InProcess(ctx, f, seed)
+		r, err := inProcess(ctx, f, seed)
 		if err == nil && len(f.Steps) > 0 {
 			r.Add(result.Check{Result: check.Result{Name: "no_panic", Verdict: check.Failed}})
 		}
@@ -147,7 +147,7 @@ func TestShrinkingAddsNoFailureOfSettles(t *testing.T) {
 	}
 	failed, err := buggy(t.Context(), f, testenv.Seed(t))
 	require.NoError(t, err)
-	small, err := shrink.Run(t.Context(), f, failed, buggy)
+	small, err := shrink.Run(t.Context(), f, failed, nil, buggy)
 	require.NoError(t, err)
 	requireVerdict(t, check.Passed, small.File)
 }

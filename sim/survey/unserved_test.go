@@ -62,7 +62,7 @@ func TestUnservedSearchesAreNoObservedLatencies(t *testing.T) {
 		{"nothing served, without durations", outage("")},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			r, err := survey.ReadRequests(writeFile(t, "start,index,duration,status\n"+test.log), true)
+			r, err := survey.ReadLogs([]string{writeFile(t, "start,index,duration,status\n"+test.log)}, survey.LogOptions{KeepNames: true})
 			require.NoError(t, err)
 			draft := r.Replay(nil, "trace.csv")
 			require.NoError(t, draft.Verify())

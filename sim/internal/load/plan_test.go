@@ -43,7 +43,9 @@ func TestAPlanHasTheSearchesNodesAndRetriesOfALoad(t *testing.T) {
 	require.True(t, p.Again(429, 2))
 	require.False(t, p.Again(429, 3), "no attempt is left")
 	require.False(t, p.Again(503, 1), "the status is not listed")
-	require.Equal(t, []time.Duration{100 * time.Millisecond, 200 * time.Millisecond}, []time.Duration{p.Wait(0, 1), p.Wait(0, 2)})
+	second, _, _ := p.Trip(0, 2)
+	third, _, _ := p.Trip(0, 3)
+	require.Equal(t, []time.Duration{100 * time.Millisecond, 200 * time.Millisecond}, []time.Duration{second, third})
 	require.False(t, plan(t, "burst: 1", 1).Again(429, 1), "there is no retry")
 }
 
