@@ -162,6 +162,23 @@ func (l *limiterGrants) highestLimit(e *history.Event) int {
 	return highest
 }
 
+// lowestLimit returns the limit against which the denial in e is judged. That is the limit which the search has
+// read, unless the node has since had a lower one, which a limiter is allowed to use.
+func (l *limiterGrants) lowestLimit(e *history.Event) int {
+	states := entry(l.nodes, incarnationOf(e))
+	if states.first == nil || states.newest <= e.Version {
+		return e.Limit
+	}
+
+	l.model.mu.Lock()
+	defer l.model.mu.Unlock()
+	lowest := e.Limit
+	for v := states.first.advance(e.Version + 1); v != nil && v.Version() <= states.newest; v = v.next {
+		lowest = min(lowest, bucketLimit(v.State, e.Group))
+	}
+	return lowest
+}
+
 // bucketLimit returns the node_limit of a group, or the largest int if the group is not throttled at all.
 func bucketLimit(s *cluster.State, groupID string) int {
 	g := s.Group(groupID)

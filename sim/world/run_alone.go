@@ -67,5 +67,12 @@ func (a *Alone) Judge() *result.Result {
 	return a.result
 }
 
+// DeniedNeedlessly returns the searches to which the plugin's limiter has denied a free permit. It must be called
+// after [Alone.Judge].
+func (a *Alone) DeniedNeedlessly() []string {
+	_, searches := a.w.local.checks.Limiter()
+	return searches
+}
+
 // Close stops the node and cancels its requests.
 func (a *Alone) Close() error { return a.w.tearDown() }

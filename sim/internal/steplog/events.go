@@ -19,6 +19,18 @@ func (l *Log) SearchMet(node string, published *cluster.State) {
 	l.update(func() { l.lags.sawSearch(l.nodes.Process(node), published) })
 }
 
+// DeniedNeedlessly records the searches to which a plugin's limiter has denied a free permit. One event does not
+// show that, so the invariant checks supply the searches at the end of the run.
+func (l *Log) DeniedNeedlessly(searches []string) {
+	l.update(func() {
+		for _, name := range searches {
+			if s := l.senderLocked(l.requestOfLocked(name)); s != nil {
+				s.needlessDenials++
+			}
+		}
+	})
+}
+
 func (l *Log) observeLocked(e *history.Event) {
 	if l.nodes.Observe(e).Posthumous {
 		return
@@ -33,6 +45,9 @@ func (l *Log) observeLocked(e *history.Event) {
 		if s := l.searches[e.Search]; s != nil {
 			delete(l.searches, e.Search)
 			s.status = e.Status
+			if len(s.admissions) > 0 {
+				s.admissions[0].endWait(e.At) // A client that gives up is gone before the node notices.
+			}
 			s.step.answered = append(s.step.answered, s)
 		}
 	case history.NodeCrashed, history.NodeStopped:
