@@ -82,7 +82,7 @@ type Error struct {
 	Allowed []string
 }
 
-// translator collects the errors and the renamed keys while one file or step is translated.
+// translator collects the errors and the renamed keys while a file is translated.
 type translator struct {
 	Errors []Error
 	// renamed records the old and new name of each renamed key, indexed by the line and column of
