@@ -12,7 +12,6 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/internal/safetext"
-	"github.com/wlmsim/wlmsim/sim/internal/control"
 	"github.com/wlmsim/wlmsim/sim/live"
 )
 
@@ -76,7 +75,7 @@ func describeResumed(ctx context.Context, log io.Writer, c *live.Cluster, dir st
 		return slices.Contains(status.AbsentVoters, p.Name) && status.Node(p.Name) == nil
 	}) {
 		safetext.Printf(log, "warning: %s Omit --nodes to start every node in %s\n",
-			control.DescribeAbsentVoters(status), dir)
+			status.DescribeAbsentVoters(), dir)
 	}
 	return nil
 }
@@ -88,7 +87,7 @@ func deleteDemoGroups(ctx context.Context, log io.Writer, c *live.Cluster) error
 	if err != nil {
 		return err
 	}
-	for _, name := range control.DemoGroups(controller.Status(ctx)) {
+	for _, name := range controller.Status(ctx).DemoGroups() {
 		if err := c.Members[0].Propose(ctx, &cluster.DeleteGroup{Name: name}); err != nil {
 			safetext.Printf(log, "warning: group %q is left from a demonstration of the live page, and may not have been deleted: %v\n", name, err)
 			continue

@@ -20,7 +20,7 @@ var liveScripts = []string{"uplot/uPlot.iife.min.js", "elements.js", "metrics.js
 func Live(curl string) http.Handler {
 	var page bytes.Buffer
 	about, _ := json.Marshal(map[string]any{ // strings and integers always encode
-		"curl": curl, "steps": probe.Steps(), "metrics": metricsFor(control.CountsOf), "throttling": newThrottlingTables(),
+		"curl": curl, "steps": probe.Steps(), "metrics": metricsFor(control.Searches.Counts), "throttling": newThrottlingTables(),
 	})
 	page.Write(embedded("live/page.html"))
 	fmt.Fprintf(&page, "<style>%s%s%s</style>\n", embedded("uplot/uPlot.min.css"), embedded("style.css"), embedded("live/style.css"))

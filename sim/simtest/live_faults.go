@@ -115,7 +115,7 @@ func (c *LiveCluster) runningURL() string {
 	status := c.Status()
 	url := c.URLs[0]
 	for _, n := range status.Nodes {
-		if n.Name == control.ResolveLeader(status) {
+		if n.Name == status.ResolveLeader() {
 			return n.URL
 		} else if n.State == control.Running {
 			url = n.URL

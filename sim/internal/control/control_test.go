@@ -281,7 +281,7 @@ func TestStatusShowsAbsentVotersAndNodesThatAreCutOff(t *testing.T) {
 		s = f.Status(t.Context())
 		require.Equal(t, []bool{false, false, true}, []bool{s.Nodes[0].CutOff, s.Nodes[1].CutOff, s.Nodes[2].CutOff})
 		require.Equal(t, "m1, m2 and m3 are down, so the cluster has no leader. An election needs 2 of the voters (m1, m2, m3).", f.do("kill", control.Request{Node: "all"}).Quorum)
-		require.Equal(t, "m1, m2 and m3 are down. A quorum needs 2 of the 3 voters.", control.DescribeAbsentVoters(f.Status(t.Context())))
+		require.Equal(t, "m1, m2 and m3 are down. A quorum needs 2 of the 3 voters.", f.Status(t.Context()).DescribeAbsentVoters())
 	})
 }
 

@@ -19,8 +19,8 @@ func isDemoGroup(g *cluster.Group) bool {
 
 // DemoGroups returns the names of the groups that a demonstration has created, in the newest state that a node has
 // published.
-func DemoGroups(s *Status) (names []string) {
-	for _, g := range NewestOf(s).Groups {
+func (s *Status) DemoGroups() (names []string) {
+	for _, g := range s.Newest().Groups {
 		if g.Demo {
 			names = append(names, g.Name)
 		}

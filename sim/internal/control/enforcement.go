@@ -43,6 +43,6 @@ func NotEnforced(r *Report, groups ...Group) (notes []string) {
 	return notes
 }
 
-// enforcesNothing reports whether the node's WLM mode turns all limits off. The report of an earlier release
-// has no mode.
+// enforcesNothing reports whether the node's WLM mode turns all limits off. If no node has reported,
+// the mode is unknown.
 func (r *Report) enforcesNothing() bool { return r.Mode != "" && r.Mode != cluster.Enabled }

@@ -88,7 +88,7 @@ func (s *Status) groupStatuses() (statuses []GroupStatus) {
 		}
 	}
 
-	newest := NewestOf(s)
+	newest := s.Newest()
 	for _, g := range newest.Groups {
 		current := viewOf(newest, g)
 		status := GroupStatus{ID: g.ID, Name: g.Name, Setting: current.setting, NotEnforced: current.notEnforced}

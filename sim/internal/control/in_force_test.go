@@ -274,10 +274,10 @@ func TestPausedLeaderIsNoLeaderDuringTheElectionOfItsSuccessor(t *testing.T) {
 		c.follow("", "m2", "m3")
 		s := c.status()
 		require.Equal(t, "m1 is paused. The other two still have a quorum. An election is under way.", s.Quorum)
-		require.Equal(t, []string{"", "m1"}, []string{s.Leader, control.ResolveLeader(s)})
+		require.Equal(t, []string{"", "m1"}, []string{s.Leader, s.ResolveLeader()})
 
 		c.publish(func(r *control.Report) { r.Leader, r.Term = "m2", 2 }, "m2", "m3")
 		s = c.status()
-		require.Equal(t, []string{"m2", "m2"}, []string{s.Leader, control.ResolveLeader(s)})
+		require.Equal(t, []string{"m2", "m2"}, []string{s.Leader, s.ResolveLeader()})
 	})
 }

@@ -43,7 +43,7 @@ func (r *Report) injectedAt(now time.Time) *InjectedFailure {
 // describeInjected returns [Status.Injected].
 func (s *Status) describeInjected(now time.Time) string {
 	var sentences []string
-	if f := NewestOf(s).injectedAt(now); f != nil {
+	if f := s.Newest().injectedAt(now); f != nil {
 		sentences = append(sentences, f.describe(now))
 	}
 	if outdated := s.describeOutdatedInjection(now); outdated != "" {
@@ -55,7 +55,7 @@ func (s *Status) describeInjected(now time.Time) string {
 // describeOutdatedInjection names the nodes that have missed the end or the replacement of an injected
 // failure, or returns "".
 func (s *Status) describeOutdatedInjection(now time.Time) string {
-	current := NewestOf(s).injectedAt(now)
+	current := s.Newest().injectedAt(now)
 	var names []string
 	for _, n := range s.Nodes {
 		if own := n.injectedAt(now); own != nil && (current == nil || own.ID != current.ID) {

@@ -26,4 +26,4 @@ func (s *Status) checkPausedLeader() {
 
 // ResolveLeader returns the node that the word "leader" names in a command, or "". A paused leader keeps that name
 // until another node is elected.
-func ResolveLeader(s *Status) string { return cmp.Or(s.Leader, s.PausedLeader) }
+func (s *Status) ResolveLeader() string { return cmp.Or(s.Leader, s.PausedLeader) }

@@ -54,12 +54,8 @@ func changedSwitches(profile string, switches wlm.Switches) map[string]string {
 	return changed
 }
 
-// ProfileText returns a line that ends like "profile reviewed, with acquire=rollback", or "" for the status of an
-// earlier release.
-func ProfileText(s *Status) string {
-	if s.Profile == "" {
-		return ""
-	}
+// ProfileText returns a line that ends like "profile reviewed, with acquire=rollback".
+func (s *Status) ProfileText() string {
 	var changed []string
 	for _, name := range slices.Sorted(maps.Keys(s.Switches)) {
 		changed = append(changed, name+"="+s.Switches[name])

@@ -14,7 +14,7 @@ func TestStatusNamesTheProfileAndChangedSwitches(t *testing.T) {
 		c := New(nil, false)
 		defer c.Close()
 		c.ShowProfile(switches)
-		return ProfileText(c.Status(t.Context()))
+		return c.Status(t.Context()).ProfileText()
 	}
 	require.Equal(t, prefix+"reviewed", textFor(wlm.Switches{}))
 	for _, name := range wlm.Profiles() {

@@ -81,13 +81,13 @@ func (s *Status) checkQuorum() {
 	case s.Leader == "":
 		s.Quorum = s.noLeader()
 	case len(s.AbsentVoters) > 0:
-		s.Quorum = DescribeAbsentVoters(s)
+		s.Quorum = s.DescribeAbsentVoters()
 	}
 }
 
 // DescribeCutOff returns up to two sentences about partitioned nodes. One names the nodes that cannot reach a
 // majority of the voters, and the other names those that only cannot reach the leader.
-func DescribeCutOff(s *Status) (sentences []string) {
+func (s *Status) DescribeCutOff() (sentences []string) {
 	var fromMajority, fromLeader []string
 	for i := range s.Nodes {
 		switch n := &s.Nodes[i]; {
@@ -109,7 +109,7 @@ func DescribeCutOff(s *Status) (sentences []string) {
 
 // DescribeAbsentVoters says in sentences which voters are missing, and whether the others have a quorum. The text
 // does not depend on whether there is a leader at the moment. At least one voter must be missing.
-func DescribeAbsentVoters(s *Status) string {
+func (s *Status) DescribeAbsentVoters() string {
 	missing, active := english.Enumerate(s.missingVoters()), len(s.activeVoters())
 	others := "The other " + spelled(active)
 	if slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool { return !slices.Contains(s.Voters, n.Name) }) {
@@ -155,7 +155,7 @@ func (s *Status) noLeader() string {
 	case s.canElect() && reasons == nil:
 		return s.describeElection()
 	case s.canElect():
-		return DescribeAbsentVoters(s) + " " + s.describeElection()
+		return s.DescribeAbsentVoters() + " " + s.describeElection()
 	case reasons == nil:
 		reasons = []string{"The voters are partitioned"}
 	case len(s.activeVoters()) >= s.majority():

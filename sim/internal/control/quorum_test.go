@@ -66,7 +66,7 @@ func TestPausedOnlyVoterLeadsUntilItsFollowersGiveItUp(t *testing.T) {
 			s := &Status{Voters: []string{"m1"}, Leader: "m1", Nodes: row.nodes}
 			s.checkPausedLeader()
 			require.Equal(t, row.want, s.Leader)
-			require.Equal(t, "m1", ResolveLeader(s))
+			require.Equal(t, "m1", s.ResolveLeader())
 		})
 	}
 }

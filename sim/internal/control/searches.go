@@ -36,8 +36,8 @@ func searchesOf(c outcome.Counts) Searches {
 	}
 }
 
-// CountsOf converts s to [outcome.Counts].
-func CountsOf(s Searches) outcome.Counts {
+// Counts converts s to [outcome.Counts].
+func (s Searches) Counts() outcome.Counts {
 	c := outcome.With429s(int(s.Throttled), int(s.Rejected), s.Causes)
 	c.SetServed(int(s.Served+s.Partial), int(s.Partial), int(s.TimedOut), int(s.PartialTimedOut))
 	c.SetErrors(int(s.Failed), s.ErrorCauses)
@@ -47,7 +47,7 @@ func CountsOf(s Searches) outcome.Counts {
 
 // Count counts a response.
 func (s *Searches) Count(r load.Response) {
-	c := CountsOf(*s)
+	c := s.Counts()
 	c.By[r.Outcome()]++
 	*s = searchesOf(c)
 }
@@ -71,9 +71,9 @@ func TotalsOf(name string, t *load.Tally) Totals {
 // addIncrease adds to t the searches that ended between two snapshots of the same tally: from is the earlier
 // snapshot, and to is the later. It also adds the searches that were in flight at the later snapshot.
 func (t *Totals) addIncrease(from, to Totals) {
-	sum, before := CountsOf(t.Searches), CountsOf(from.Searches)
+	sum, before := t.Searches.Counts(), from.Searches.Counts()
 	before.By[outcome.InFlight] = 0
-	sum.Add(CountsOf(to.Searches))
+	sum.Add(to.Searches.Counts())
 	for o, n := range before.By {
 		sum.By[o] -= n
 	}

@@ -11,7 +11,7 @@ import (
 // String returns the counts in one line, such as "2 served, 8 throttled (429: over the node limit), 0 errors".
 // The other outcomes appear only if a search had them. No search is counted twice.
 func (s Searches) String() string {
-	c, m := CountsOf(s), &outcome.Metrics
+	c, m := s.Counts(), &outcome.Metrics
 	served := m.Served
 	if s.Partial+s.TimedOut > 0 {
 		served = m.ServedInFull

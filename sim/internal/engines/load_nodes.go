@@ -7,8 +7,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// CheckLoadNodes returns [scenario.ValidationErrors] with an error for each load that is sent via a node which exists only
-// after a join step. It is for the engines that run no steps, in which that node would never exist.
+// CheckLoadNodes returns [scenario.ValidationErrors] with an error for each load that is sent via a node which
+// exists only after a join step. It is for the engines that run no steps, in which that node would never exist.
 func (e Engine) CheckLoadNodes(f *scenario.File) error {
 	initial := f.Filled().NodeNames()
 	isJoinedLater := func(node string) bool {

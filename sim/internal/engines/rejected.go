@@ -8,9 +8,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// Check returns [scenario.ValidationErrors] with the keys of a file that the engine cannot run, or nil. It reports each key
-// that [Table] rejects, unless the key's value asks for nothing, as an empty list does. It does not report the keys
-// within a key that it has reported.
+// Check returns [scenario.ValidationErrors] with the keys of a file that the engine cannot run, or nil. It reports
+// each key that [Table] rejects, unless the key's value asks for nothing, as an empty list does. It does not report
+// the keys within a key that it has reported.
 //
 // The table cannot decide about the keys that it lists as limited, because their value or the OpenSearch build
 // matters. Check passes each such key to obstacle, or each of its items if it is a list. obstacle returns why the

@@ -116,7 +116,7 @@ func (d *demoChanges) deleteGroups(r *http.Request) error {
 			return err
 		}
 	}
-	if d.creations == nil && control.DemoGroups(d.api.Controller.Status(r.Context())) == nil {
+	if d.creations == nil && d.api.Controller.Status(r.Context()).DemoGroups() == nil {
 		return nil
 	}
 
@@ -125,7 +125,7 @@ func (d *demoChanges) deleteGroups(r *http.Request) error {
 	if !ok {
 		return errors.New("the cluster has no leader")
 	}
-	for _, name := range control.DemoGroups(status) {
+	for _, name := range status.DemoGroups() {
 		if err := d.deleteGroup(r, status.DefaultNode(), name); err != nil {
 			return err
 		}

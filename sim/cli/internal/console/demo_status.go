@@ -50,7 +50,7 @@ func (d *demo) obstacle(s *control.Status, asFirstLimit bool) error {
 
 // limitedGroups returns a phrase such as `group "g"` for each of the user's groups that has a limit.
 func limitedGroups(s *control.Status) (groups []string) {
-	for _, g := range control.NewestOf(s).Groups {
+	for _, g := range s.Newest().Groups {
 		if g.NodeLimit+g.SharedLimit > 0 && !g.Demo {
 			groups = append(groups, "group "+strconv.Quote(g.Name))
 		}
@@ -60,7 +60,7 @@ func limitedGroups(s *control.Status) (groups []string) {
 
 // isSettled reports whether there is a leader, and every node that is up has applied the newest state in full.
 func isSettled(s *control.Status) bool {
-	newest := control.NewestOf(s).Published
+	newest := s.Newest().Published
 	lags := func(n control.NodeStatus) bool { return n.Report != nil && n.Notified < newest }
 	return s.Leader != "" && !slices.ContainsFunc(s.Nodes, lags)
 }

@@ -93,7 +93,7 @@ func (w *loadWatch) stateIn(status *control.Status, lastID string) *groupState {
 	if err != nil && w.groupName != "" {
 		return &groupState{id: lastID, whyUnlimited: "no search held a permit: " + err.Error()}
 	}
-	if notes := control.NotEnforced(control.NewestOf(status), g); notes != nil {
+	if notes := control.NotEnforced(status.Newest(), g); notes != nil {
 		return &groupState{id: g.ID, whyUnlimited: strings.Join(notes, "; "), notEnforced: true}
 	}
 	why := whyUnlimited("load", w.who, g, w.switches)

@@ -18,7 +18,7 @@ import (
 // is none, the first node in the state [control.Running].
 func runningNode(status *control.Status, name string) (*control.NodeStatus, error) {
 	if name == scenario.Leader {
-		if name = control.ResolveLeader(status); name == "" {
+		if name = status.ResolveLeader(); name == "" {
 			return nil, errors.New(status.Quorum)
 		}
 	}
