@@ -12,7 +12,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator"
-	"github.com/wlmsim/wlmsim/internal/synctest"
+	"github.com/wlmsim/wlmsim/internal/goruntime/synctest"
 )
 
 // The default is five concurrent shards, also for a point in time and the first

@@ -12,8 +12,8 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/wire"
 	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/coordinator/rulemodel"
 	"github.com/wlmsim/wlmsim/internal/dispatch"
-	"github.com/wlmsim/wlmsim/internal/naiverules"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
@@ -266,7 +266,7 @@ func TestTheRulesAgreeWithANaiveModel(t *testing.T) {
 			user := rapid.SampledFrom([]string{"", "u", "uv", "u*", "w"}).Draw(rt, "as")
 			roles := subset("with", "x", "xé", "y", "z", "x")
 			index := strings.Join(subset("index", "l", "lo", "logs", "l*g", "mé", "m😀", "lo"), ",")
-			want := naiverules.Tag(w.State().Rules(), switches, wlm.Principal{User: user, Roles: roles}, index)
+			want := rulemodel.Tag(w.State().Rules(), switches, wlm.Principal{User: user, Roles: roles}, index)
 			got := w.tagged(asUser(t.Context(), user, roles...), coordinator.Request{Index: index})
 			require.Equal(rt, strings.TrimPrefix(want, "id-"), got, "user %q, roles %q, index %q", user, roles, index)
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/task"
 	"github.com/wlmsim/wlmsim/cluster/wire"
 	"github.com/wlmsim/wlmsim/coordinator"
-	"github.com/wlmsim/wlmsim/internal/synctest"
+	"github.com/wlmsim/wlmsim/internal/goruntime/synctest"
 )
 
 func TestEveryOperationIsACancellableChildTaskWhileItRuns(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/task"
 	"github.com/wlmsim/wlmsim/cluster/wire"
 	"github.com/wlmsim/wlmsim/datanode"
-	"github.com/wlmsim/wlmsim/internal/synctest"
+	"github.com/wlmsim/wlmsim/internal/goruntime/synctest"
 )
 
 func TestACancelledSearchStaysQueuedUntilItGetsAWorker(t *testing.T) {

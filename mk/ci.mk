@@ -8,7 +8,7 @@ packages: ## installs the Debian packages for tests; needs root
 test-plain: ## tests the node and simtest without exact seeds
 	$(SEEDS) WLMSIM_STARTUP_SEED=random $(EXACT_GO) -fallback $(TEST) -count=1 -skip Interleaved \
 		$(NODE) ./internal/faultgate ./internal/periodic
-	$(SEEDS) $(GO) $(TEST) -skip '^TestManual' ./sim/simtest ./sim/campaign
+	$(SEEDS) $(GO) $(TEST) -skip '^TestManual' ./sim/simtest ./sim/internal/campaign
 	$(SEEDS) $(GO) $(TEST) -count=1 -cpu 4 ./sim/simtest/internal/threads
 	$(SEEDS) $(GO) $(TEST) -run '^TestScripts$$/^(run|guard)$$' ./sim/cli
 
@@ -27,9 +27,9 @@ test-second-environment: ## runs demo and test as another user; needs root
 
 # This is for trying another release of Go. The skipped tests would compile its standard library again.
 test-exact-sample: build ## runs a sample of test-exact, without a C compiler
-	$(SEEDS) $(EXACT_GO) $(TEST) -short ./sim/exact ./sim/interleave
+	$(SEEDS) $(EXACT_GO) $(TEST) -short ./internal/goruntime/exact ./sim/interleave
 	$(SEEDS) $(EXACT_GO) $(TEST) -skip 'TestMain|TestEnable|Debugger|Benchmarks' ./sim/interleave
-	$(EXACT_GO) $(TEST) -v -run 'OptionsDoNotChangeARun//garbage' ./internal/repotest/combinations
+	$(EXACT_GO) $(TEST) -v -run 'OptionsDoNotChangeARun//garbage' ./sim/tests/combinations
 	bin/wlmsim run scenarios/lag --twice
 
 tree-is-clean: ## fails if the working tree has uncommitted changes

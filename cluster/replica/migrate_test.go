@@ -15,7 +15,7 @@ import (
 )
 
 // writeOldStore writes a store in data format 1. In it, m2 has replaced its disk and m3
-// is still joining. Package internal/repotest/releases tests the files of the release itself.
+// is still joining. Package sim/tests/releases tests the files of the release itself.
 func writeOldStore(t *testing.T, withSnapshot bool) files {
 	f, err := openFiles(t.TempDir(), slog.New(slog.DiscardHandler))
 	require.NoError(t, err)

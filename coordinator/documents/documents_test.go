@@ -14,7 +14,7 @@ import (
 	_ "github.com/wlmsim/wlmsim/internal/testenv" // makes -short the default
 )
 
-// What single queries find is compared with a real node, in sim/real/answers.
+// What single queries find is compared with a real node, in sim/internal/opensearch/responses.
 
 func films(mapping string) *cluster.Index {
 	return &cluster.Index{Name: "films", UUID: "u", ShardNodes: []string{"d1", "d2"}, Mapping: mapping}

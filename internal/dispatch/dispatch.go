@@ -48,7 +48,7 @@ func (w *Window[T]) Next() (request T, ok bool) {
 func FailsOver(copiesLeft int, timedOut bool) bool { return copiesLeft > 0 && !timedOut }
 
 // Tick is the delay that separates two events that would otherwise be simultaneous, so that the node and the fast
-// model (sim/queue) handle them in the same order. The package documentation lists these events.
+// model (sim/internal/sizing/fastmodel) handle them in the same order. The package documentation lists these events.
 const Tick = time.Nanosecond
 
 // Rejects reports whether a search thread pool rejects a task because its queue is full. A forced task is never

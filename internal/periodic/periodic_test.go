@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/wlmsim/wlmsim/internal/synctest"
+	"github.com/wlmsim/wlmsim/internal/goruntime/synctest"
 )
 
 func TestStopWaitsForTheCallInProgress(t *testing.T) {

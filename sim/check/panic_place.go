@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/wlmsim/wlmsim/sim/internal/stackframe"
+	"github.com/wlmsim/wlmsim/internal/goruntime/stackframe"
 )
 
 // panickedIn returns the place of a panic, as ", in dir/file.go:line", or "" if it finds none.

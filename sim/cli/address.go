@@ -7,7 +7,7 @@ import (
 	"net/netip"
 	"net/url"
 
-	"github.com/wlmsim/wlmsim/sim/internal/livenet"
+	"github.com/wlmsim/wlmsim/sim/internal/live/livenet"
 )
 
 // resolveFlag resolves a flag's host:port in place to an ip:port, so that the checks of the address, such as

@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/wlmsim/wlmsim/sim/internal/control"
-	"github.com/wlmsim/wlmsim/sim/internal/shellsyntax"
+	"github.com/wlmsim/wlmsim/internal/shellsyntax"
+	"github.com/wlmsim/wlmsim/sim/internal/live/control"
 )
 
 // targetOf returns the flags that a suggested ctl command needs to reach the same cluster as the running command.

@@ -4,7 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/wlmsim/wlmsim/sim/check"
-	"github.com/wlmsim/wlmsim/sim/compare"
+	"github.com/wlmsim/wlmsim/sim/cli/internal/diff"
 )
 
 func newDiff(s streams) *cobra.Command {
@@ -22,7 +22,7 @@ directories that wlmsim run or wlmsim explore wrote with --out. Give the earlier
 		Args:        exactly(2, "two directories"),
 		RunE: func(c *cobra.Command, args []string) error {
 			defer exitOnInterrupt(c.Context(), s)()
-			equal, err := compare.Folders(s.out, args[0], args[1])
+			equal, err := diff.Folders(s.out, args[0], args[1])
 			switch {
 			case err != nil:
 				return usageError{err}

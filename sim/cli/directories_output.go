@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/wlmsim/wlmsim/sim/campaign"
-	"github.com/wlmsim/wlmsim/sim/internal/outfile"
-	"github.com/wlmsim/wlmsim/sim/report"
-	"github.com/wlmsim/wlmsim/sim/shrink"
+	"github.com/wlmsim/wlmsim/sim/explore/shrink"
+	"github.com/wlmsim/wlmsim/sim/internal/campaign"
+	"github.com/wlmsim/wlmsim/sim/internal/campaign/outfile"
+	"github.com/wlmsim/wlmsim/sim/internal/report"
 )
 
 // earlierOutput recognizes the scenario files that --out has written: the copy in each run's directory, and the files

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/wlmsim/wlmsim/sim/internal/ciformat"
+	"github.com/wlmsim/wlmsim/sim/internal/report/ciformat"
 )
 
 // errorReporter prints the error that ends a command. No command prints its own, so that every error is free of

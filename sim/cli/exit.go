@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/wlmsim/wlmsim/sim/check"
-	"github.com/wlmsim/wlmsim/sim/live"
+	"github.com/wlmsim/wlmsim/sim/internal/live"
 )
 
 // These are the exit codes of wlmsim. Users' scripts depend on them, so they must not change.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/wlmsim/wlmsim/sim/live"
+	"github.com/wlmsim/wlmsim/sim/internal/live"
 )
 
 func TestExitCodeSaysHowACommandEnded(t *testing.T) {

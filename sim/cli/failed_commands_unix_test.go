@@ -19,7 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/internal/testenv"
-	"github.com/wlmsim/wlmsim/sim/internal/control"
+	"github.com/wlmsim/wlmsim/sim/internal/live/control"
 )
 
 // treeOf describes everything under a directory, by relative path. A file has its mode, time and content.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"github.com/wlmsim/wlmsim/sim/internal/ciformat"
+	"github.com/wlmsim/wlmsim/sim/internal/report/ciformat"
 )
 
 // invalidFilesError means that a command stopped before it had any result, because some of its files are invalid.

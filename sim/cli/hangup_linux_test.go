@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/internal/testenv"
-	"github.com/wlmsim/wlmsim/sim/campaign"
-	"github.com/wlmsim/wlmsim/sim/report"
+	"github.com/wlmsim/wlmsim/sim/internal/campaign"
+	"github.com/wlmsim/wlmsim/sim/internal/report"
 )
 
 func TestClosedTerminalKeepsTheReports(t *testing.T) {

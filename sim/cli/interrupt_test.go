@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/wlmsim/wlmsim/internal/testenv"
-	"github.com/wlmsim/wlmsim/sim/campaign"
+	"github.com/wlmsim/wlmsim/sim/internal/campaign"
 )
 
 // Each command reads a named pipe to which nothing is written, so only the signal can end it.

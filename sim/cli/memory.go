@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/wlmsim/wlmsim/internal/goruntime/exact"
 	"github.com/wlmsim/wlmsim/internal/memwatch"
-	"github.com/wlmsim/wlmsim/sim/exact"
 )
 
 // exitBeforeOutOfMemory watches memory use until stop is called. If memory is about to run out, it

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/wlmsim/wlmsim/sim/internal/toolchain"
+	"github.com/wlmsim/wlmsim/internal/goruntime/toolchain"
 )
 
 func newOverlay(s streams) *cobra.Command {

@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/wlmsim/wlmsim/sim/internal/toolchain"
+	"github.com/wlmsim/wlmsim/internal/goruntime/toolchain"
 )
 
 func newRebuild(s streams) *cobra.Command {

@@ -14,9 +14,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/internal/goruntime/exact"
 	"github.com/wlmsim/wlmsim/internal/testenv"
-	"github.com/wlmsim/wlmsim/sim/exact"
-	"github.com/wlmsim/wlmsim/sim/report"
+	"github.com/wlmsim/wlmsim/sim/internal/report"
 )
 
 // A user works in one directory for a long time. After each command, the exit code and the verdicts must be those

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/wlmsim/wlmsim/sim/real"
+	"github.com/wlmsim/wlmsim/sim/internal/opensearch"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -59,7 +59,7 @@ func TestUnplayableFilesOfADirectoryAreNamedAsNotRun(t *testing.T) {
 		files, err := readFilesWith(s, paths, &failOnWarning{}, scenario.Read)
 		require.NoError(t, err)
 		notes.Reset()
-		return selectPlayable(s, files, &real.Build{Version: "3.9.0"}, strict)
+		return selectPlayable(s, files, &opensearch.Build{Version: "3.9.0"}, strict)
 	}
 
 	files, err := selected(dir)

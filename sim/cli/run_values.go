@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/wlmsim/wlmsim/sim/internal/errorset"
-	"github.com/wlmsim/wlmsim/sim/internal/setvalues"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -34,7 +32,7 @@ func (f *runFlags) readCompared(ctx context.Context, s streams, paths []string, 
 	for _, file := range files {
 		// readFiles has already printed the warnings for the first combination of --set values.
 		// The other combinations print only the warnings that are new.
-		shown := errorset.Set{}
+		shown := scenario.FaultSet{}
 		shown.Add(warningsUnder(file.parsed, f.profiles))
 		for _, v := range variants[file.path] {
 			file.parsed, file.set = v.parsed, v.set
@@ -72,7 +70,7 @@ func readVariants(read scenarioReader, path string, set []string) (variants []sc
 	if err != nil {
 		return nil, err
 	}
-	combinations, err := setvalues.Combinations(lists)
+	combinations, err := scenario.Combinations(lists)
 	if err != nil {
 		return nil, err
 	}
@@ -124,7 +122,7 @@ func expandAssignments(read scenarioReader, path string, set []string) (lists []
 		lists = append(lists, []string{assignment})
 		errs, _ := errors.AsType[scenario.ValidationErrors](err)
 		key, text, _ := strings.Cut(assignment, "=")
-		listed := setvalues.Split(text)
+		listed := scenario.SplitValues(text)
 		if len(errs) == 0 || len(listed) == 1 {
 			continue
 		}

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/wlmsim/wlmsim/sim/campaign"
+	"github.com/wlmsim/wlmsim/sim/internal/campaign"
 )
 
 // parseSeeds returns the seeds that --seeds A..B and --shard I/N select. It returns the zero value if

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/internal/testenv"
-	"github.com/wlmsim/wlmsim/sim/shrink"
+	"github.com/wlmsim/wlmsim/sim/explore/shrink"
 )
 
 func TestShrinkAcceptsAnyFileName(t *testing.T) {

@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/wlmsim/wlmsim/sim/internal/control"
-	"github.com/wlmsim/wlmsim/sim/internal/load"
+	"github.com/wlmsim/wlmsim/sim/internal/live/control"
+	"github.com/wlmsim/wlmsim/sim/internal/player/load"
 )
 
 // A resumed node throttles a search sooner than its HTTP server notices that the client has left.

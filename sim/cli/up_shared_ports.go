@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/wlmsim/wlmsim/sim/live"
+	"github.com/wlmsim/wlmsim/sim/internal/live"
 )
 
 // loopbackTimeout bounds how long [acceptingAddresses] can delay a start. It matters only if a firewall drops

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/wlmsim/wlmsim/sim/exact"
+	"github.com/wlmsim/wlmsim/internal/goruntime/exact"
 )
 
 // release is the version number that wlmsim prints before its commit.

@@ -6,9 +6,8 @@ import (
 
 	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/sim/check"
-	"github.com/wlmsim/wlmsim/sim/internal/delaynote"
+	simworld "github.com/wlmsim/wlmsim/sim/internal/world"
 	"github.com/wlmsim/wlmsim/sim/result"
-	simworld "github.com/wlmsim/wlmsim/sim/world"
 )
 
 // delay says what a schedule of a whole cluster has kept waiting while an election step or the stall advanced the
@@ -113,7 +112,7 @@ func (ex *explorer) delayNote(checks []result.Check) []result.Warning {
 	}
 	message += "the failure may also happen on a normal network, or only on a slow one: " +
 		"to check it with wlmsim run, write the actions as steps with times such as at: 1s..1.03s"
-	return []result.Warning{{Line: line, Message: message, Subject: delaynote.Subject}}
+	return []result.Warning{{Line: line, Message: message, Subject: result.DelaySubject}}
 }
 
 // delayOfExample returns the delay of the [example] with the given schedule, or noDelay if there is none.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/check"
-	"github.com/wlmsim/wlmsim/sim/internal/progresstext"
+	"github.com/wlmsim/wlmsim/sim/internal/report/progresstext"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 

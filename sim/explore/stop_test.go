@@ -13,7 +13,7 @@ import (
 	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/explore"
-	"github.com/wlmsim/wlmsim/sim/internal/progresstext"
+	"github.com/wlmsim/wlmsim/sim/internal/report/progresstext"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/wlmsim/wlmsim/sim/internal/stackframe"
+	"github.com/wlmsim/wlmsim/internal/goruntime/stackframe"
 )
 
 // callers returns the stack frames that led to the function containing the site, innermost first.

@@ -3,7 +3,7 @@ package interleave
 import (
 	"testing"
 
-	"github.com/wlmsim/wlmsim/sim/internal/gotest"
+	"github.com/wlmsim/wlmsim/internal/goruntime/gotest"
 )
 
 // HasHooks reports whether the test was built with the overlay.

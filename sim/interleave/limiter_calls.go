@@ -3,7 +3,7 @@ package interleave
 import (
 	"testing"
 
-	"github.com/wlmsim/wlmsim/sim/internal/gotest"
+	"github.com/wlmsim/wlmsim/internal/goruntime/gotest"
 )
 
 // limiterCalls detects that a simtest.Node has a plugin's limiter which no schedule has called.

@@ -16,8 +16,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/wlmsim/wlmsim/sim/internal/gotest"
-	"github.com/wlmsim/wlmsim/sim/internal/stackframe"
+	"github.com/wlmsim/wlmsim/internal/goruntime/gotest"
+	"github.com/wlmsim/wlmsim/internal/goruntime/stackframe"
 )
 
 const howToReportAtomics = "run go test with -race, or drop its -overlay flag and call interleave.Main or interleave.Enable in TestMain"

@@ -8,9 +8,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/internal/goruntime/gotest"
 	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/interleave"
-	"github.com/wlmsim/wlmsim/sim/internal/gotest"
 )
 
 // Each of the callers has to be preempted twice.

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wlmsim/wlmsim/sim/internal/gotest"
+	"github.com/wlmsim/wlmsim/internal/goruntime/gotest"
 )
 
 // hangSeconds is how long a goroutine may run, in real time, without reaching a preemption point before

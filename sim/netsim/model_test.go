@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"github.com/wlmsim/wlmsim/internal/synctest"
-	"github.com/wlmsim/wlmsim/sim/bubble"
+	"github.com/wlmsim/wlmsim/internal/goruntime/bubble"
+	"github.com/wlmsim/wlmsim/internal/goruntime/synctest"
 	"github.com/wlmsim/wlmsim/sim/netsim"
 )
 

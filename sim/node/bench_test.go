@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/wlmsim/wlmsim/sim/bubble"
+	"github.com/wlmsim/wlmsim/internal/goruntime/bubble"
 	"github.com/wlmsim/wlmsim/sim/netsim"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/task"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
-	"github.com/wlmsim/wlmsim/internal/synctest"
+	"github.com/wlmsim/wlmsim/internal/goruntime/synctest"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 

@@ -4,18 +4,17 @@ import (
 	"slices"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/sim/internal/bucketowner"
 )
 
 // nodeOrOwner validates the target of a fault. That can be a node's name, one of the given keywords such as
 // "leader", or "owner of GROUP", the node that grants the permits of the group's shared_limit.
 func (c *checker) nodeOrOwner(path, name string, words ...string) {
-	bucket, namesOwner := bucketowner.Parse(name)
+	bucket, namesOwner := ParseOwner(name)
 	switch {
 	// Accept the keywords first, because they can include a remote cluster's alias, which can be "owner".
 	case slices.Contains(words, name):
 	case name == "owner" || name == "owner of":
-		c.errorAt(path, "the owner of which bucket? Write %q", bucketowner.Syntax)
+		c.errorAt(path, "the owner of which bucket? Write %q", OwnerSyntax)
 	case !namesOwner:
 		c.node(path, name, words...)
 	case !slices.Contains(c.groups, bucket.Group):
@@ -28,7 +27,7 @@ func (c *checker) nodeOrOwner(path, name string, words ...string) {
 // checkBucket returns an error if no definition of b's group could have the shared bucket b, for example because
 // the group never has a shared_limit. Steps can change a group, so only a run can tell whether the bucket exists
 // when the fault begins.
-func (c *checker) checkBucket(b bucketowner.Bucket) (err error) {
+func (c *checker) checkBucket(b SharedBucket) (err error) {
 	sharedLimit := 0
 	var attributes []cluster.Attribute
 	for _, g := range c.file.definitionsOf(b.Group) {

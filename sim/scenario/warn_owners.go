@@ -6,7 +6,6 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/internal/throttleby"
-	"github.com/wlmsim/wlmsim/sim/internal/bucketowner"
 )
 
 // unchargedOwners warns about faults on "owner of GROUP for NAME" if no search of the file is charged to NAME,
@@ -17,10 +16,10 @@ func (f *File) unchargedOwners() (warnings []Warning) {
 		return nil
 	}
 
-	ofGroup := map[string]*bucketowner.Charges{}
+	ofGroup := map[string]*Charges{}
 	visit := func(path string, a *Action) {
 		for _, target := range f.namedNodes(a) {
-			b, namesOwner := bucketowner.Parse(target)
+			b, namesOwner := ParseOwner(target)
 			if !namesOwner || b.Principal == "" || a.AllowNoEffect {
 				continue
 			}
@@ -52,14 +51,14 @@ func (f *File) unchargedOwners() (warnings []Warning) {
 // TargetsRole reports whether a fault names a node by its role, as the leader or as a bucket's owner.
 func (a *Action) TargetsRole() bool {
 	return slices.ContainsFunc(a.nodeSlots(), func(slot nodeSlot) bool {
-		_, namesOwner := bucketowner.Parse(*slot.word)
+		_, namesOwner := ParseOwner(*slot.word)
 		return namesOwner || *slot.word == Leader
 	})
 }
 
 // chargesOf returns the users and roles whose buckets the searches of a group may use. If a search's group is
 // uncertain, the search is included.
-func (f *File) chargesOf(group string) *bucketowner.Charges {
+func (f *File) chargesOf(group string) *Charges {
 	// In three cases the file's rules do not show which searches join a group: a step changes a rule or deletes a
 	// group; a search takes its indices from a point in time or a scroll; or there are remote clusters. Assume
 	// then that any search may join the group.
@@ -71,7 +70,7 @@ func (f *File) chargesOf(group string) *bucketowner.Charges {
 		slices.ContainsFunc(slices.Concat(f.actions(InRun), f.actions(InExplore)), obscuresTagging)
 
 	tagger := f.Tagger()
-	charges := bucketowner.NewCharges(tagger.switches)
+	charges := NewCharges(tagger.switches)
 	add := func(s Traced) {
 		if anyMayJoin || s.Group == group || tagger.Group(s.User, s.Roles, s.Index) == group {
 			charges.Add(throttleby.NewPrincipal(s.User, s.Roles))

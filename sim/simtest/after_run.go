@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 
 	"github.com/wlmsim/wlmsim/sim/internal/player"
+	"github.com/wlmsim/wlmsim/sim/internal/world"
 	"github.com/wlmsim/wlmsim/sim/node"
-	"github.com/wlmsim/wlmsim/sim/world"
 )
 
 // stopped reports whether [Run] has stopped the cluster.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/wlmsim/wlmsim/sim/exact"
+	"github.com/wlmsim/wlmsim/internal/goruntime/exact"
 	"github.com/wlmsim/wlmsim/sim/simtest"
 )
 

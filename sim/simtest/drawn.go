@@ -3,7 +3,6 @@ package simtest
 import (
 	"strings"
 
-	"github.com/wlmsim/wlmsim/sim/internal/draws"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -24,7 +23,7 @@ func drawnLine(f *scenario.File, seed uint64) string {
 func logIneffectiveFaults(t TB, r *result.Result) {
 	t.Helper()
 	for _, note := range r.Notes {
-		if _, ok := draws.NoEffectOf(note.Subject); ok {
+		if _, ok := scenario.NoEffectOf(note.Subject); ok {
 			logf(t, "note: %s", note.Message)
 		}
 	}

@@ -1,6 +1,6 @@
 package simtest
 
-import "github.com/wlmsim/wlmsim/sim/world"
+import "github.com/wlmsim/wlmsim/sim/internal/world"
 
 // EngineOf returns the simulation behind a cluster.
 func EngineOf(c *Cluster) *world.Cluster { return c.engine }

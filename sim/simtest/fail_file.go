@@ -14,9 +14,9 @@ import (
 
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/explore"
+	"github.com/wlmsim/wlmsim/sim/explore/shrink"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
-	"github.com/wlmsim/wlmsim/sim/shrink"
 )
 
 // failFile is the file in which [Explore] saves a test's latest failure, as a shrunk scenario with its failing

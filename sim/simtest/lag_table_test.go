@@ -12,8 +12,8 @@ import (
 
 	"github.com/wlmsim/wlmsim/applier"
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/goruntime/gotest"
 	"github.com/wlmsim/wlmsim/sim/interleave"
-	"github.com/wlmsim/wlmsim/sim/internal/gotest"
 	"github.com/wlmsim/wlmsim/sim/simtest"
 	"github.com/wlmsim/wlmsim/wlm"
 )

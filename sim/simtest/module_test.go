@@ -11,9 +11,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/wlmsim/wlmsim/sim/exact"
-	"github.com/wlmsim/wlmsim/sim/internal/toolchain"
-	"github.com/wlmsim/wlmsim/sim/internal/toolchain/toolchaintest"
+	"github.com/wlmsim/wlmsim/internal/goruntime/exact"
+	"github.com/wlmsim/wlmsim/internal/goruntime/toolchain"
+	"github.com/wlmsim/wlmsim/internal/goruntime/toolchain/toolchaintest"
 )
 
 // otherModule returns the go.mod of a module that requires this one, given this module's

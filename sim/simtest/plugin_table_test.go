@@ -11,8 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/internal/goruntime/gotest"
 	"github.com/wlmsim/wlmsim/sim/interleave"
-	"github.com/wlmsim/wlmsim/sim/internal/gotest"
 	"github.com/wlmsim/wlmsim/sim/simtest"
 	"github.com/wlmsim/wlmsim/wlm"
 )

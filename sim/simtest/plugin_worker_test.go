@@ -13,7 +13,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/applier"
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/internal/synctest"
+	"github.com/wlmsim/wlmsim/internal/goruntime/synctest"
 	"github.com/wlmsim/wlmsim/sim/interleave"
 	"github.com/wlmsim/wlmsim/sim/simtest"
 	"github.com/wlmsim/wlmsim/wlm"

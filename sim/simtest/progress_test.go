@@ -8,9 +8,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/wlmsim/wlmsim/internal/synctest"
+	"github.com/wlmsim/wlmsim/internal/goruntime/synctest"
 	"github.com/wlmsim/wlmsim/sim/explore"
-	"github.com/wlmsim/wlmsim/sim/internal/progresstext"
+	"github.com/wlmsim/wlmsim/sim/internal/report/progresstext"
 )
 
 type logLines struct {

@@ -2,7 +2,7 @@ package player
 
 import (
 	"github.com/wlmsim/wlmsim/internal/groupstats"
-	"github.com/wlmsim/wlmsim/sim/internal/load"
+	"github.com/wlmsim/wlmsim/sim/internal/player/load"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 

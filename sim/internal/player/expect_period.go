@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/wlmsim/wlmsim/sim/internal/load"
+	"github.com/wlmsim/wlmsim/sim/internal/player/load"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 

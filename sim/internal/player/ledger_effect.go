@@ -7,7 +7,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/wlmsim/wlmsim/sim/internal/resourcelimit"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -100,8 +99,8 @@ func (e *Effect) Responded(a *scenario.Action, r scenario.Answer) {
 		e.note(&e.failure, "no response, "+r.Error.Reason)
 	default:
 		reason := cmp.Or(r.Error.Reason, r.Error.Type, http.StatusText(r.Status))
-		if a.PutGroup != nil && a.PutGroup.ResourceLimits == nil && resourcelimit.IsLackOfCPU(reason) {
-			reason += " " + resourcelimit.DefaultAdvice
+		if a.PutGroup != nil && a.PutGroup.ResourceLimits == nil && scenario.IsLackOfCPU(reason) {
+			reason += " " + scenario.DefaultResourceAdvice
 			e.lackedCPU.Store(true)
 		}
 		e.note(&e.failure, fmt.Sprintf("status %d, %s", r.Status, reason))

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/internal/english"
-	"github.com/wlmsim/wlmsim/sim/internal/progresstext"
+	"github.com/wlmsim/wlmsim/sim/internal/report/progresstext"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 

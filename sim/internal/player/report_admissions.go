@@ -9,7 +9,6 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/internal/throttlekey"
-	"github.com/wlmsim/wlmsim/sim/internal/limitsummary"
 	"github.com/wlmsim/wlmsim/sim/internal/searchname"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/wlm"
@@ -167,7 +166,7 @@ func (p *Player) reportGroups(r *result.Result) {
 			continue
 		}
 		if node, shared := g.Throttling.Limits(); node+shared > 0 && !a.joined[nodeAndGroup{group: g.ID}] {
-			limit := limitsummary.Of(names[g.ID], g.Throttling)
+			limit := result.LimitOf(names[g.ID], g.Throttling)
 			r.IdleGroups = append(r.IdleGroups, result.Met{GroupLimit: limit, Description: limit.String()})
 		}
 	}

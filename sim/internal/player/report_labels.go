@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/internal/english"
-	"github.com/wlmsim/wlmsim/sim/internal/load"
+	"github.com/wlmsim/wlmsim/sim/internal/player/load"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 

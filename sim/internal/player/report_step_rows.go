@@ -10,8 +10,8 @@ import (
 
 	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/internal/safetext"
-	"github.com/wlmsim/wlmsim/sim/internal/load"
-	"github.com/wlmsim/wlmsim/sim/internal/steplog"
+	"github.com/wlmsim/wlmsim/sim/internal/player/load"
+	"github.com/wlmsim/wlmsim/sim/internal/player/steplog"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )

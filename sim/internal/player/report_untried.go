@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/wlmsim/wlmsim/sim/check"
-	"github.com/wlmsim/wlmsim/sim/internal/draws"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -21,27 +20,27 @@ func (p *Player) untried(checks []check.Result) (all []result.Untried) {
 	drawn := p.script.mayCollide != nil
 	for i := range f.Steps {
 		a := &f.Steps[i].Action
-		step := draws.StepPath(a.ID(), i)
+		step := scenario.StepPath(a.ID(), i)
 		if message := p.untriedMessage(a, step); message != "" {
 			all = append(all, result.Untried{Name: step, Line: p.lineOf(p.script.paths[a]), Message: message, Drawn: drawn})
 		}
 	}
 	for _, c := range checks {
 		if c.Verdict == check.NotChecked {
-			all = append(all, result.Untried{Name: c.Name, Line: c.Line, Message: draws.NeverChecked(c.Name, c.Message), Drawn: drawn})
+			all = append(all, result.Untried{Name: c.Name, Line: c.Line, Message: scenario.NeverChecked(c.Name, c.Message), Drawn: drawn})
 		}
 	}
 	return all
 }
 
 // untriedMessage returns the [result.Untried.Message] of a step, or "" if the step counts as tried. step is its
-// [draws.StepPath].
+// [scenario.StepPath].
 func (p *Player) untriedMessage(a *scenario.Action, step string) string {
 	switch {
 	case a.AllowNoEffect || len(a.Names()) == 0: // A step without an action has only expectations.
 	case p.script.mayCollide[a]:
-		if note, _ := p.collisionNote(a, step); note.Subject == draws.NoEffectSubject(step) {
-			return draws.NeverEffective(note.Message)
+		if note, _ := p.collisionNote(a, step); note.Subject == scenario.NoEffectSubject(step) {
+			return scenario.NeverEffective(note.Message)
 		}
 	case p.EffectOf(a).didNothing():
 		// The step's warning gives the reason.

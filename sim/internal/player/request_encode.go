@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/wlmsim/wlmsim/sim/internal/load"
+	"github.com/wlmsim/wlmsim/sim/internal/player/load"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 

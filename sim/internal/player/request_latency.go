@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/internal/splitmix"
-	"github.com/wlmsim/wlmsim/sim/internal/load"
+	"github.com/wlmsim/wlmsim/sim/internal/player/load"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 

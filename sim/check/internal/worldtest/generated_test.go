@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/world"
 	"github.com/wlmsim/wlmsim/sim/scenario"
-	"github.com/wlmsim/wlmsim/sim/world"
 )
 
 const generated = "generated: true\ncluster: {managers: 1, data: 1, indices: {logs: {}, zones: {}}, aliases: {latest: [logs, zones]}}\n"

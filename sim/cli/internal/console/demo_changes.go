@@ -8,8 +8,8 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/wlmsim/wlmsim/sim/internal/control"
-	"github.com/wlmsim/wlmsim/sim/internal/load"
+	"github.com/wlmsim/wlmsim/sim/internal/live/control"
+	"github.com/wlmsim/wlmsim/sim/internal/player/load"
 )
 
 // A demonstration searches demoGroup. It creates earlierGroup if it needs the cluster to have a limit already.

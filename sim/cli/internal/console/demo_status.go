@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/internal/english"
-	"github.com/wlmsim/wlmsim/sim/internal/control"
+	"github.com/wlmsim/wlmsim/sim/internal/live/control"
 )
 
 // maxNamedGroups is how many of the user's groups an error names.

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/wlmsim/wlmsim/sim/internal/control"
+	"github.com/wlmsim/wlmsim/sim/internal/live/control"
 )
 
 // Error is an error response of the control API. Its JSON has the same shape as OpenSearch's errors.

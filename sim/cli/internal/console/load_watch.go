@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 
 	"github.com/wlmsim/wlmsim/coordinator/rest"
-	"github.com/wlmsim/wlmsim/sim/internal/control"
-	"github.com/wlmsim/wlmsim/sim/internal/load"
+	"github.com/wlmsim/wlmsim/sim/internal/live/control"
+	"github.com/wlmsim/wlmsim/sim/internal/player/load"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 

@@ -8,8 +8,8 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/wlmsim/wlmsim/sim/internal/control"
-	"github.com/wlmsim/wlmsim/sim/internal/load"
+	"github.com/wlmsim/wlmsim/sim/internal/live/control"
+	"github.com/wlmsim/wlmsim/sim/internal/player/load"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"github.com/wlmsim/wlmsim/sim/cli/internal/fuzz"
 	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/internal/world"
 	"github.com/wlmsim/wlmsim/sim/scenario"
-	"github.com/wlmsim/wlmsim/sim/world"
 )
 
 // losesMessage reports whether a message of a search never arrives, in a run of a test's loads alone.

@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/wlmsim/wlmsim/sim/columns"
+	"github.com/wlmsim/wlmsim/internal/columns"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
 	"github.com/wlmsim/wlmsim/internal/english"
-	"github.com/wlmsim/wlmsim/sim/internal/control"
+	"github.com/wlmsim/wlmsim/sim/internal/live/control"
 	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 )
 

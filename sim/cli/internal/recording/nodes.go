@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/sim/live"
+	"github.com/wlmsim/wlmsim/sim/internal/live"
 	"github.com/wlmsim/wlmsim/sim/node"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )

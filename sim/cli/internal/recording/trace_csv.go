@@ -8,8 +8,8 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/wlmsim/wlmsim/internal/searchlog"
 	"github.com/wlmsim/wlmsim/internal/textfile"
-	"github.com/wlmsim/wlmsim/sim/internal/searchlog"
 )
 
 // fitsRow reports whether a row of a trace can hold a search's user, roles, index and group. They must have no

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/wlmsim/wlmsim/sim/campaign"
+	"github.com/wlmsim/wlmsim/sim/internal/campaign"
 )
 
 // Compared returns, for each task, the --set assignments whose values differ among the tasks of the

@@ -14,13 +14,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/wlmsim/wlmsim/sim/campaign"
+	"github.com/wlmsim/wlmsim/internal/columns"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/cli/internal/fuzz"
-	"github.com/wlmsim/wlmsim/sim/columns"
 	"github.com/wlmsim/wlmsim/sim/explore"
-	"github.com/wlmsim/wlmsim/sim/internal/triage"
-	"github.com/wlmsim/wlmsim/sim/report"
+	"github.com/wlmsim/wlmsim/sim/internal/campaign"
+	"github.com/wlmsim/wlmsim/sim/internal/report"
+	"github.com/wlmsim/wlmsim/sim/internal/report/triage"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )

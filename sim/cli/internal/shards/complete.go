@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/wlmsim/wlmsim/sim/report"
+	"github.com/wlmsim/wlmsim/sim/internal/report"
 )
 
 // Gaps returns messages about the shards that are missing or stopped early. Shards with the same

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/wlmsim/wlmsim/sim/internal/replaycmd"
-	"github.com/wlmsim/wlmsim/sim/report"
+	"github.com/wlmsim/wlmsim/sim/internal/report"
+	"github.com/wlmsim/wlmsim/sim/internal/report/replaycmd"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 

@@ -11,9 +11,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/wlmsim/wlmsim/sim/campaign"
 	"github.com/wlmsim/wlmsim/sim/history"
-	"github.com/wlmsim/wlmsim/sim/report"
+	"github.com/wlmsim/wlmsim/sim/internal/campaign"
+	"github.com/wlmsim/wlmsim/sim/internal/report"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 

@@ -16,7 +16,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/wlmsim/wlmsim/sim/internal/toolchain"
+	"github.com/wlmsim/wlmsim/internal/goruntime/toolchain"
 )
 
 // lab builds mutants and runs checks on them. It builds wlmsim as the deterministic build, so that a mutant is

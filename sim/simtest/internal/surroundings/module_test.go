@@ -16,8 +16,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/wlmsim/wlmsim/sim/internal/toolchain"
-	"github.com/wlmsim/wlmsim/sim/internal/toolchain/toolchaintest"
+	"github.com/wlmsim/wlmsim/internal/goruntime/toolchain"
+	"github.com/wlmsim/wlmsim/internal/goruntime/toolchain/toolchaintest"
 )
 
 // build is a way to build a user's tests.

@@ -1,0 +1,142 @@
+package campaign
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/internal/campaign/outfile"
+	"github.com/wlmsim/wlmsim/sim/internal/report"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// Files in the folder of a run.
+const (
+	HistoryFile       = "history.jsonl"   // see package history
+	SecondHistoryFile = "history-2.jsonl" // the second run's history, with --twice
+	ResultFile        = "result.json"     // the result, in the format of run --format json
+	// NoiseFile holds what the process of the run wrote before it crashed, or its goroutines when it hung.
+	NoiseFile    = "stderr.txt"
+	ScenarioFile = "scenario.yaml" // the unchanged file; the result's Repeat has the --set assignments
+)
+
+// Folder returns the directory for the files of one run. out is its parent, the directory that --out names.
+func Folder(out string, r *result.Result) string {
+	path := strings.TrimSuffix(filepath.ToSlash(filepath.Clean(r.File)), filepath.Ext(r.File))
+	name := strings.NewReplacer("../", "up_", "/", "_", ":", "_").Replace(strings.TrimPrefix(path, "/"))
+	return filepath.Join(out, fmt.Sprintf("%s.%s.%d", name, r.Profile, r.Seed))
+}
+
+// Keep saves a run in the given directory: its result, its history, the scenario file, and the trace files that the
+// scenario's loads replay. It skips a trace file whose path is absolute or leads out of the scenario's directory.
+// It removes the histories and the [NoiseFile] of an earlier run. A directory that [Folder] has named is also added
+// to a list in its parent, by which wlmsim later tells the copy of the scenario from a user's own file.
+func Keep(folder string, r *result.Result, f *scenario.File) error {
+	stale := []string{NoiseFile, SecondHistoryFile}
+	// A result that has a hash but no events comes from a stopped worker, which has saved the history itself.
+	if r.History != nil || r.TraceHash == "" {
+		stale = append(stale, HistoryFile)
+	}
+	for _, name := range stale {
+		// Usually there is no such file. If the folder is not writable, saving the run reports that.
+		_ = os.Remove(filepath.Join(folder, name))
+	}
+
+	// Try to save the result, the scenario and each trace file even if one of them fails. The history is saved only
+	// if all of them succeed.
+	resultErr := KeepResult(folder, r)
+	scenarioErr := keepScenario(folder, r, f)
+	err := errors.Join(resultErr, scenarioErr)
+	for i := range f.Load {
+		if name := filepath.FromSlash(f.Load[i].Trace); name != "" && filepath.IsLocal(name) {
+			original := filepath.Join(filepath.Dir(r.File), name)
+			err = errors.Join(err, keepTrace(f, original, filepath.Join(folder, name)))
+		}
+	}
+	if err != nil || r.History == nil {
+		return err
+	}
+	return keepHistory(filepath.Join(folder, HistoryFile), r)
+}
+
+// maxStoppedEvents is how many events are saved of a run that was interrupted or timed out. Such a run should end
+// quickly, and writing a million events takes seconds.
+const maxStoppedEvents = 100_000
+
+// keepHistory writes a run's events. It writes a temporary file and then renames it, so that a worker that is
+// killed leaves no truncated history.
+func keepHistory(path string, r *result.Result) error {
+	header, events := r.History.Header(r.Name(), r.Seed, r.Profile), r.History.Events()
+	if r.Incomplete && len(events) > maxStoppedEvents {
+		header.Dropped += uint64(len(events) - maxStoppedEvents)
+		events = events[:maxStoppedEvents]
+	}
+	f, err := os.Create(path + ".part")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(f.Name()) // After a failed write, the file would keep the disk full.
+	err = history.Write(f, header, events)
+	if err := errors.Join(err, f.Close()); err != nil {
+		return err
+	}
+	return os.Rename(f.Name(), path)
+}
+
+// KeepResult saves only the result of a run, as after a change of its verdict.
+func KeepResult(folder string, r *result.Result) error {
+	if err := os.MkdirAll(folder, 0o777); err != nil {
+		return err
+	}
+	var text bytes.Buffer
+	if err := report.JSON(&text, []*result.Result{r}); err != nil {
+		return err
+	}
+	return outfile.ReplaceOrRemove(filepath.Join(folder, ResultFile), text.Bytes())
+}
+
+func keepScenario(folder string, r *result.Result, f *scenario.File) error {
+	path := filepath.Join(folder, ScenarioFile)
+	if filepath.Base(folder) != Folder("", r) {
+		return copyFile(f.Open, r.File, path)
+	}
+	text, err := readFile(f.Open, r.File)
+	if err != nil {
+		return err
+	}
+	return outfile.Copy(path).Write(text)
+}
+
+func keepTrace(f *scenario.File, from, to string) error {
+	text, err := readFile(f.Open, from)
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(filepath.Dir(to), 0o777); err != nil {
+		return err
+	}
+	return outfile.Trace(to).Write(text)
+}
+
+func copyFile(open func(string) (io.ReadCloser, error), from, to string) error {
+	text, err := readFile(open, from)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(to, text, 0o666)
+}
+
+func readFile(open func(string) (io.ReadCloser, error), path string) ([]byte, error) {
+	source, err := open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer source.Close()
+	return io.ReadAll(source)
+}

@@ -1,0 +1,156 @@
+package page
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/report/triage"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// maxEntryBytes bounds the JSON of a page's entries, and maxDots the number of dots in all their strips (see
+// [strip]). A dot takes four bytes, so the dots can fill at most half of maxEntryBytes.
+const (
+	maxEntryBytes = MaxBytes / 4
+	maxDots       = 300_000
+)
+
+// stripWidth is the position of a strip's right end. Its left end is at 0.
+const stripWidth = 1000
+
+// entry is a [triage.Entry] as entries.js reads it: one finding, with the runs that share it. An entry with the
+// verdict passed is no finding. It shows which values the seeds have tried; see [triage.Coverage].
+type entry struct {
+	Variant string        `json:"variant"`
+	Verdict check.Verdict `json:"verdict"`
+	Title   string        `json:"title"`
+	Message string        `json:"message"`
+	Bugs    []string      `json:"bugs,omitempty"` // the known bugs of the same runs
+	Line    int           `json:"line"`
+	Runs    int           `json:"runs"`
+	Of      int           `json:"of"`
+	Links   []link        `json:"links,omitempty"`
+	Repeat  string        `json:"repeat"`
+	Keys    []*drawnKey   `json:"keys,omitempty"`
+}
+
+// link leads to one run of an entry.
+type link struct {
+	Seed  uint64 `json:"seed,string"` // JavaScript would round a large number.
+	Place int    `json:"place"`       // position among the page's results, from 1; 0 if the run did not fit
+}
+
+type drawnKey struct {
+	Name  string `json:"name"`
+	Text  string `json:"text"`
+	Strip *strip `json:"strip,omitempty"` // nil if the seed chooses a node instead of a time, and beyond maxDots
+}
+
+// strip is a chart for a time that each seed draws from a range. Each run is a dot, whose position from 0 to
+// stripWidth shows the time that the run has drawn.
+type strip struct {
+	From    scenario.Duration `json:"from"`
+	To      scenario.Duration `json:"to"`
+	Window  []int             `json:"window,omitempty"`
+	InEntry []int             `json:"in_entry,omitempty"`
+	Others  []int             `json:"others,omitempty"`
+	Untried []int             `json:"untried,omitempty"`
+}
+
+// entriesOf returns the entries of all files that ran with several seeds, the worst verdict first.
+func entriesOf(results []*result.Result, places map[*result.Result]int) (all []entry) {
+	for _, runs := range triage.ByVariant(results) {
+		if !triage.HasSeveralSeeds(runs) {
+			continue
+		}
+		for _, e := range triage.Of(runs) {
+			all = append(all, newEntry(e, runs, places))
+		}
+		tried := entry{Variant: variantName(runs[0]), Verdict: check.Passed, Of: triage.Counted(runs)}
+		for _, k := range triage.Coverage(runs) {
+			tried.Keys = append(tried.Keys, &drawnKey{Name: k.Name, Text: k.DescribeCoverage(), Strip: stripOf(k)})
+		}
+		if tried.Keys != nil {
+			all = append(all, tried)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b entry) int { return triage.CompareVerdicts(a.Verdict, b.Verdict) })
+	dropExcessStrips(all)
+	return all
+}
+
+func newEntry(e *triage.Entry, runs []*result.Result, places map[*result.Result]int) entry {
+	first := e.Runs[0]
+	shown := entry{
+		Variant: variantName(first), Verdict: e.Check.Verdict, Title: cmp.Or(e.Check.Summary, e.Check.Name+e.Label()),
+		Message: e.Message(), Line: e.Check.Line, Runs: len(e.Runs), Of: triage.Counted(runs), Repeat: first.Repeat,
+	}
+	if e.Bug != "" {
+		shown.Title, shown.Message = e.BugSentence(), ""
+	}
+	for _, bug := range e.Bugs {
+		shown.Bugs = append(shown.Bugs, bug.BugSentence())
+	}
+	for _, r := range e.Runs[:min(triage.MaxSeeds, len(e.Runs))] {
+		shown.Links = append(shown.Links, link{r.Seed, places[r]})
+	}
+	if e.Check.Verdict == check.NotChecked { // These runs say nothing about the drawn values.
+		return shown
+	}
+	for _, k := range e.Keys(runs) {
+		shown.Keys = append(shown.Keys, &drawnKey{Name: k.Name, Text: k.Describe(), Strip: stripOf(k)})
+	}
+	return shown
+}
+
+func variantName(r *result.Result) string {
+	return strings.Join(append([]string{r.File, r.Profile}, r.Compared...), " ")
+}
+
+func stripOf(k *triage.Key) *strip {
+	if k.Range == nil {
+		return nil
+	}
+	s := &strip{From: k.Range.Min, To: k.Range.Max}
+	place := func(t scenario.Duration) int { return int(stripWidth * (t - s.From) / max(1, s.To-s.From)) }
+	if w, ok := k.Window(); ok {
+		s.Window = []int{place(w.Min), place(w.Max)}
+	}
+	for _, d := range k.Draws {
+		switch {
+		case d.InEntry:
+			s.InEntry = append(s.InEntry, place(d.Time))
+		case !d.Tried:
+			s.Untried = append(s.Untried, place(d.Time))
+		default:
+			s.Others = append(s.Others, place(d.Time))
+		}
+	}
+	return s
+}
+
+// dropExcessStrips removes all strips after the first maxDots dots. Their keys keep their text.
+func dropExcessStrips(all []entry) {
+	dots := 0
+	for _, e := range all {
+		for _, k := range e.Keys {
+			dots += e.Of
+			if dots > maxDots {
+				k.Strip = nil
+			}
+		}
+	}
+}
+
+// placesOf returns the positions in listed, from 1, of the results that match.
+func placesOf(listed []*result.Result, matches func(*result.Result) bool) (places []int) {
+	for i, r := range listed {
+		if matches(r) {
+			places = append(places, i+1)
+		}
+	}
+	return places
+}

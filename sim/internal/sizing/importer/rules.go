@@ -1,0 +1,98 @@
+package importer
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+)
+
+const (
+	rulesPath       = "/_rules/workload_group"
+	rulesPermission = "cluster:admin/opensearch/rule/_get"
+	// beforeAllIDs is the value of search_after that requests the first page of the sorted rules. It sorts before
+	// the ID of every rule. An empty value would be simpler, but OpenSearch rejects it.
+	beforeAllIDs = "-"
+)
+
+// rulesPage is a response of the rules API.
+type rulesPage struct {
+	Rules []struct {
+		ID string
+		Rule
+	}
+	After []string `json:"search_after"`
+}
+
+// next returns the value of the parameter search_after that requests the next page, or "" if this page is the last.
+func (p *rulesPage) next() string {
+	if len(p.After) == 0 {
+		return ""
+	}
+	return p.After[0]
+}
+
+// readRules fetches the cluster's rules, and adds each of them to w.Rules once.
+//
+// OpenSearch sorts the rules by ID only if the request has the parameter search_after. The first request omits that
+// parameter, because a cluster can forbid sorting by ID, and one page is often enough.
+//
+// If there are more pages, readRules starts over and reads all rules in sorted order. Continuing from the end of
+// the unsorted first page would repeat some rules and skip others.
+func (w *watcher) readRules() {
+	var first rulesPage
+	if !w.getOptional("rules", route{rulesPath, rulesPermission}, &first) {
+		return
+	}
+	pages := []rulesPage{first}
+	var err error
+	if first.next() != "" {
+		var sorted []rulesPage
+		sorted, err = w.readSortedRules()
+		if err == nil {
+			pages = nil // The sorted pages are complete, so the unsorted first page is not needed.
+		}
+		pages = append(pages, sorted...)
+	}
+
+	seen := map[string]bool{}
+	for _, page := range pages {
+		for _, r := range page.Rules {
+			if r.ID == "" || !seen[r.ID] {
+				w.Rules = append(w.Rules, r.Rule)
+			}
+			seen[r.ID] = true
+		}
+	}
+
+	if err != nil {
+		w.Skipped["rules"] = err.Error()
+		addLine(&w.warnings, "only %d rules could be read; any further rules are missing, so searches may be assigned to the wrong groups: %v",
+			len(w.Rules), err)
+	}
+}
+
+// readSortedRules fetches all pages of the rules in the order of their IDs. With an error, it returns the
+// pages that it has read so far.
+func (w *watcher) readSortedRules() (pages []rulesPage, err error) {
+	requested := map[string]bool{}
+	for after := beforeAllIDs; after != ""; after = pages[len(pages)-1].next() {
+		if requested[after] {
+			return pages, fmt.Errorf("GET %s: the pages repeat, as if a proxy had removed search_after", rulesPath)
+		}
+		requested[after] = true
+
+		r := route{rulesPath + "?search_after=" + url.QueryEscape(after), rulesPermission}
+		w.api.worked[r] = true // The first page has shown that the API exists, so a 400 does not mean that it is absent.
+		var page rulesPage
+		err := w.api.get(w.ctx, r, &page)
+		if status, ok := errors.AsType[*statusError](err); ok && status.status == http.StatusBadRequest {
+			return pages, fmt.Errorf("they are paged by ID, which needs indices.id_field_data.enabled: %w", err)
+		}
+		if err != nil {
+			return pages, err
+		}
+		pages = append(pages, page)
+	}
+	return pages, nil
+}

@@ -1,0 +1,294 @@
+package world
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/internal/player"
+	"github.com/wlmsim/wlmsim/sim/netsim"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// link performs a scenario's "link" step, which partitions sets of nodes from each other or
+// degrades the network between them.
+func (w *world) link(l *scenario.Link, effect *player.Effect) error {
+	sides, err := w.sides(l.Sides)
+	if err != nil {
+		return err
+	}
+	fault := &linkFault{links: linksBetween(sides, l.OneWay), values: w.local.linkFaults(&l.Network), stepValues: l.Network, effect: effect, outage: w.outage}
+	if len(fault.links) == 0 {
+		effect.Miss("rest is empty, since every node is on another side")
+	} else {
+		effect.Miss("no message crossed these links between running nodes while it was in force, or other faults overrode it")
+	}
+	return w.mode.network.link(w, l, sides, fault)
+}
+
+// link starts the fault of a scenario's "link" step on the simulated network. A loss rate of 1 is a
+// partition, for which the network has a mechanism of its own.
+func (simulatedNetwork) link(w *world, l *scenario.Link, sides [][]string, fault *linkFault) (err error) {
+	text := "link " + fault.values.String()
+	heal := func() {}
+	if l.Loss == 1 {
+		if text, heal, err = w.partition(l, sides); err != nil {
+			return err
+		}
+	}
+	w.linkStack.toggle(w.net, fault)
+	w.player.StartFault(&player.Fault{Text: text, Type: linkFaultType(&l.Network, sides...), Link: true, Partition: l.Loss == 1, TextOmitsSides: l.Loss != 1, End: func() {
+		w.linkStack.toggle(w.net, fault)
+		heal()
+	}}, &l.Lasting)
+	return nil
+}
+
+// outage identifies a node's current downtime. It returns 0 if the node is running, and otherwise
+// the number of times that it has finished shutting down. If two calls return the same number above 0, the node
+// was down for the whole time between them, unless it is still shutting down at the second call.
+func (w *world) outage(node string) int {
+	if m := w.member(node); m != nil && m.current.Load() == nil {
+		return len(m.all())
+	}
+	return 0
+}
+
+// linksBetween returns every (sender, receiver) pair of nodes that are on different sides. Each
+// side is a list of node names. If oneWay is true, the sender's side must come before the
+// receiver's in sides.
+func linksBetween(sides [][]string, oneWay bool) map[[2]string]bool {
+	links := map[[2]string]bool{}
+	for i, a := range sides {
+		for j, b := range sides {
+			if i == j || oneWay && j < i {
+				continue
+			}
+			for _, from := range a {
+				for _, to := range b {
+					links[[2]string{from, to}] = true
+				}
+			}
+		}
+	}
+	return links
+}
+
+// linkFaultType describes the loss and latency in n for the invariant checks, which then tolerate
+// late or lost messages. The description applies between the given sides (lists of node names), or
+// between all nodes if there are none.
+func linkFaultType(n *scenario.Network, sides ...[]string) history.Fault {
+	f := history.Fault{Kind: history.LinkChange, Nodes: history.SidesOf(sides...)}
+	if n.Loss > 0 {
+		f.Kind = history.LinkLoss
+	}
+	if n.Latency != nil {
+		f.Latency = time.Duration(n.Latency.Max)
+	}
+	return f
+}
+
+// partition blocks messages between the sides, each of which is a list of node names. If l.OneWay
+// is set, it only blocks those from earlier sides to later ones. It returns a description for the
+// event history, and the function that ends the partition.
+func (w *world) partition(l *scenario.Link, sides [][]string) (text string, heal func(), err error) {
+	var partitions []*netsim.Cut
+	heal = func() {
+		for _, c := range partitions {
+			c.Heal()
+		}
+	}
+	text = "partition"
+	for i, a := range sides {
+		for _, b := range sides[i+1:] {
+			partition := w.net.Partition
+			if l.OneWay {
+				partition = w.net.PartitionOneWay
+			}
+			c, err := partition(a, b)
+			if err != nil {
+				heal()
+				return "", nil, err
+			}
+			partitions = append(partitions, c)
+			if len(partitions) > 1 {
+				text += " and"
+			}
+			text += " " + c.String()
+		}
+	}
+	return text, heal, nil
+}
+
+// sides returns the node names on each side of a network fault. A scenario may write "leader",
+// which means the current leader, and "rest", which means all nodes that are on no other side.
+func (w *world) sides(sides []scenario.Side) ([][]string, error) {
+	var named []string
+	lists := make([][]string, len(sides))
+	for i, s := range sides {
+		names := s.Nodes
+		if s.Word != "" && s.Word != scenario.Rest {
+			names = []string{s.Word}
+		}
+		for _, name := range names {
+			m, err := w.resolveOnSide(name)
+			if err != nil {
+				return nil, err
+			}
+			twice := slices.IndexFunc(m, func(one *member) bool { return slices.Contains(named, one.name) })
+			// A node must not be on two sides. Earlier releases allowed one exception, which stays: a file
+			// may put a bucket's owner on one side, and the alias of the owner's remote cluster on a later
+			// side. That is only rejected if the owner is the first node of that cluster.
+			if twice == 0 || twice > 0 && w.remoteNamed(name) == nil {
+				return nil, errors.New(m[twice].name + " is currently the leader or the owner, so it is on two sides")
+			}
+			for _, member := range m {
+				named = append(named, member.name)
+				lists[i] = append(lists[i], member.name)
+			}
+		}
+	}
+
+	// "rest" comes last, because it depends on all other sides.
+	for i, s := range sides {
+		if s.Word != scenario.Rest {
+			continue
+		}
+		for _, m := range w.everyMember() {
+			if !slices.Contains(named, m.name) && !slices.Contains(lists[i], m.name) {
+				lists[i] = append(lists[i], m.name)
+			}
+		}
+	}
+	return lists, nil
+}
+
+// resolveOnSide is [world.resolve] for a side of a network fault. There, "data" means the local data
+// nodes, unless a remote cluster has that alias.
+func (w *world) resolveOnSide(name string) (members []*member, err error) {
+	if name != scenario.ViaData || w.remoteNamed(name) != nil {
+		return w.resolve(name)
+	}
+	for _, m := range w.local.members.List() {
+		if w.file.HasRole(m.name, cluster.Data) && w.member(m.name) == m { // A name that has joined twice counts once.
+			members = append(members, m)
+		}
+	}
+	return members, nil
+}
+
+// linkFaults returns the cluster's normal latency and its rates of lost, duplicated and reordered
+// messages. Values that n sets replace the normal ones.
+func (sc *scenarioCluster) linkFaults(n *scenario.Network) netsim.Faults {
+	return overlay(overlay(netsim.Faults{}, sc.baseLinks()), n)
+}
+
+// overlay returns a copy of f in which every value that n sets (latency, loss, duplication or
+// reordering) is replaced by that of n.
+func overlay(f netsim.Faults, n *scenario.Network) netsim.Faults {
+	if n.Latency != nil {
+		f.Latency = &netsim.Range{Min: time.Duration(n.Latency.Min), Max: time.Duration(n.Latency.Max)}
+	}
+	f.Loss = cmp.Or(n.Loss, f.Loss)
+	f.Duplicate = cmp.Or(n.Duplicate, f.Duplicate)
+	f.Reorder = cmp.Or(n.Reorder, f.Reorder)
+	return f
+}
+
+// linkFault sets the latency, loss, duplication or reordering of messages between some pairs of
+// nodes. It normally comes from a scenario's "link" step. The permanent latency to and within a
+// remote cluster is a linkFault too.
+type linkFault struct {
+	links      map[[2]string]bool // Each key is a pair of a sender and a receiver.
+	values     netsim.Faults      // values is the cluster's normal link behavior, overridden by stepValues.
+	stepValues scenario.Network   // stepValues has only the values that the scenario's step sets explicitly.
+	effect     *player.Effect
+	outage     func(node string) int // outage tells whether a node is down; see [world.outage]. It is nil if the fault is permanent.
+}
+
+// linkStack holds the network faults that are in force, oldest first. A link is the one-way path
+// from one node to another. Where several faults apply to a link, each value, such as latency or
+// loss, comes from the newest fault that sets it.
+type linkStack struct {
+	mu      sync.Mutex
+	active  player.InForce[linkFault]
+	traffic map[[2]string]uint64 // traffic has each link's traffic counter as of the last time that a fault on it began or ended.
+	// outages tells whether each link's sender and receiver were down when a fault on it last began
+	// or ended; see [world.outage].
+	outages map[[2]string][2]int
+}
+
+// toggle starts a network fault, or ends it if it is already in force. It then updates the affected
+// links of the simulated network.
+//
+// Before that, it records which faults have had an effect, so that the run can warn about those
+// that had none. The faults on a link had an effect if it has carried traffic since a fault on it
+// last began or ended. Traffic does not count if the sender or the receiver was down for all that
+// time, since it would have been lost anyway.
+func (s *linkStack) toggle(n *netsim.Network, fault *linkFault) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.traffic == nil {
+		s.traffic, s.outages = map[[2]string]uint64{}, map[[2]string][2]int{}
+	}
+	for l := range fault.links {
+		traffic := n.Traffic(l[0], l[1])
+		outage := [2]int{}
+		if fault.outage != nil {
+			outage = [2]int{fault.outage(l[0]), fault.outage(l[1])}
+		}
+		stayedDown := func(end int) bool { return outage[end] > 0 && outage[end] == s.outages[l][end] }
+		if traffic != s.traffic[l] && !stayedDown(0) && !stayedDown(1) {
+			s.markEffectiveLocked(l)
+		}
+		s.traffic[l], s.outages[l] = traffic, outage
+	}
+	if !s.active.Remove(fault) {
+		s.active.Add(fault)
+	}
+	for l := range fault.links {
+		if err := s.applyLocked(n, l); err != nil { // This cannot fail, because the file's names and rates were validated.
+			panic(err)
+		}
+	}
+}
+
+// markEffectiveLocked is called when link l has carried traffic. It records which faults affected
+// that traffic, so that the run does not warn that they did nothing. Every partition did. Any other
+// fault did if it sets a value that no newer fault overrides, and no newer fault is a partition.
+func (s *linkStack) markEffectiveLocked(l [2]string) {
+	var newer netsim.Faults
+	for _, fault := range slices.Backward(s.active.List()) {
+		if !fault.links[l] {
+			continue
+		}
+		decides := fault.stepValues.Latency != nil && newer.Latency == nil || fault.stepValues.Loss > 0 && newer.Loss == 0 ||
+			fault.stepValues.Duplicate > 0 && newer.Duplicate == 0 || fault.stepValues.Reorder > 0 && newer.Reorder == 0
+		if fault.stepValues.Loss == 1 || decides && newer.Loss != 1 {
+			fault.effect.Hit()
+		}
+		newer = overlay(newer, &fault.stepValues)
+	}
+}
+
+// applyLocked sets the latency, loss, duplication and reordering of link l in the network, by
+// combining the faults in force on it. It skips partitions, which the network tracks itself.
+func (s *linkStack) applyLocked(n *netsim.Network, l [2]string) error {
+	var combined *netsim.Faults
+	for _, fault := range s.active.List() {
+		if fault.links[l] && fault.stepValues.Loss != 1 {
+			if combined == nil {
+				combined = &fault.values
+			}
+			combined = new(overlay(*combined, &fault.stepValues))
+		}
+	}
+	if combined == nil {
+		return n.ClearLink(l[0], l[1])
+	}
+	return n.SetLink(l[0], l[1], *combined)
+}

@@ -1,0 +1,86 @@
+package world
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/player"
+	"github.com/wlmsim/wlmsim/sim/internal/player/load"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// Play runs a valid file in real time on a cluster that is already running, such as real OpenSearch
+// nodes. nodes maps the names of the file's nodes to their URLs. The cluster must have the file's
+// settings and indices; Play creates its groups.
+//
+// The file's steps can send requests and have expectations. A "delay" step can also block the threads of nodes
+// that serve /_wlmsim/holds; see [Holdable]. The result has the verdicts of the expectations. It has no
+// invariants, because they need events from inside the nodes. Play returns an error if the run is
+// not possible, for example because the groups cannot be created. It also returns an error if ctx
+// ends, or if the request for the final counters fails.
+func Play(ctx context.Context, f *scenario.File, nodes map[string]string, o Options) (*result.Result, error) {
+	start := time.Now()
+	s, err := newSetup(f, o)
+	if err != nil {
+		return nil, err
+	}
+
+	client := &http.Client{Transport: newTransport()}
+	defer client.CloseIdleConnections()
+	p := player.New(ctx, s.script, player.Config{Seed: s.runSeed, RealTime: true})
+	defer p.Close()
+	backend := player.NewHTTP(p, &load.Client{HTTP: client, URLs: nodes})
+	p.Backend = backend
+
+	if err := backend.CreateGroups(); err != nil {
+		return nil, err
+	}
+	if err := p.Start(); err != nil {
+		return nil, err
+	}
+
+	if err := p.Play(player.Body{}); err != nil {
+		return nil, err
+	}
+	if bound := drainBound(p); !p.Drain(bound, nil) {
+		p.AddCheck(check.Result{
+			Name:    "answers",
+			Verdict: check.Inconclusive,
+			Message: fmt.Sprintf("requests without a response within the bound of %v", bound),
+		})
+	}
+
+	r := &result.Result{About: f.About, File: o.Path, Seed: s.runSeed, Profile: s.file.Profile}
+	r.Drawn, r.DrawnFrom = s.drawn, s.ranges
+	checks := p.Report(r)
+	r.Groups, err = backend.Counters()
+	if errors.Is(err, player.ErrUnreadableCounters) { // The verdicts do not depend on these counters.
+		r.Notes = append(r.Notes, result.Warning{Message: "the result has no counters of groups, because " + err.Error()})
+	} else if err != nil {
+		return nil, cmp.Or(ctx.Err(), err)
+	}
+
+	r.Warn(result.StaticWarnings(f.For(s.file.Profile))...)
+	r.Warn(p.RunWarnings()...)
+	r.Add(result.Of(checks)...)
+	r.StepRows = p.StepRows(r)
+	r.WallSeconds = time.Since(start).Seconds()
+	return r, nil
+}
+
+// newTransport returns an HTTP transport that keeps enough idle connections for many concurrent
+// searches to reuse them.
+func newTransport() *http.Transport {
+	return &http.Transport{MaxIdleConnsPerHost: 1000, DisableCompression: true}
+}
+
+// Holdable lists the points in its code at which a "delay" step can block a real OpenSearch node. Both
+// lie between publishing a cluster state and notifying its listeners.
+var Holdable = []probe.Step{probe.ApplierPublished, probe.ApplierNotify}
