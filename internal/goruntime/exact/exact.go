@@ -2,14 +2,6 @@ package exact
 
 import "math/rand"
 
-// Options configure a run. The zero value is the usual choice.
-type Options struct {
-	// Shuffle makes a seeded random choice whenever a goroutine becomes ready and would run next: it either does,
-	// or goes to the back of the run queue. That gives more varied schedules, which helps to find races. Shuffle
-	// has no effect unless [Enabled] is true. Under the race detector, the choice is made even without Shuffle.
-	Shuffle bool
-}
-
 // Begin makes the randomness in the process depend on the seed, until [End] is called. Call it before entering the
 // run's bubble.
 //
@@ -20,7 +12,7 @@ type Options struct {
 // In the normal build, runs can be concurrent, and Begin only seeds the global source of math/rand. Raft and
 // memberlist use that source, and all runs share it. Seeding it works only in a program with "//go:debug
 // randseednop=0".
-func Begin(seed uint64, o Options) { switchOn(seed, o) }
+func Begin(seed uint64) { switchOn(seed) }
 
 func seedGlobalSource(seed uint64) {
 	//lint:ignore SA1019 raft and memberlist draw their jitter from the global source, and nothing else can seed it

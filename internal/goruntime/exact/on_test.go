@@ -25,7 +25,7 @@ import (
 // selectAndMapOrder returns the cases that 20 selects choose in a bubble, followed by a map's iteration order.
 func selectAndMapOrder(t *testing.T, seed uint64) (seen []int) {
 	t.Helper()
-	exact.Begin(seed, exact.Options{})
+	exact.Begin(seed)
 	defer exact.End()
 	require.Equal(t, 1, runtime.GOMAXPROCS(0))
 	require.NoError(t, bubble.Run(func() {
@@ -60,7 +60,7 @@ func TestSwitchSeedsSelectAndMapOrder(t *testing.T) {
 // inRun calls f in a bubble, between Begin and End.
 func inRun(t *testing.T, seed uint64, f func()) {
 	t.Helper()
-	exact.Begin(seed, exact.Options{})
+	exact.Begin(seed)
 	defer exact.End()
 	require.NoError(t, bubble.Run(f))
 }
@@ -183,23 +183,23 @@ func TestSwitchRestoresRuntimeSettings(t *testing.T) {
 	defer debug.SetGCPercent(percent)
 	processors := runtime.GOMAXPROCS(2)
 	defer runtime.GOMAXPROCS(processors)
-	exact.Begin(1, exact.Options{})
+	exact.Begin(1)
 	exact.End()
 	require.Equal(t, 2, runtime.GOMAXPROCS(0))
 	require.Equal(t, 70, debug.SetGCPercent(70))
 }
 
 func TestSwitchPanicsOnConcurrentRun(t *testing.T) {
-	exact.Begin(1, exact.Options{})
+	exact.Begin(1)
 	defer exact.End()
-	require.Panics(t, func() { exact.Begin(2, exact.Options{}) })
+	require.Panics(t, func() { exact.Begin(2) })
 }
 
 // wakeOrder wakes 1,000 goroutines of a bubble at once, and returns the order in which they run.
 // Meanwhile, the given number of goroutines outside the bubble compete for the processor.
 func wakeOrder(t *testing.T, outside int) (order []int) {
 	t.Helper()
-	exact.Begin(1, exact.Options{})
+	exact.Begin(1)
 	defer exact.End()
 	var stop atomic.Bool
 	defer stop.Store(true)

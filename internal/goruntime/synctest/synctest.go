@@ -25,6 +25,6 @@ func Guard(seed uint64) (end func()) {
 	if !exact.Enabled || testenv.Unseeded() {
 		return unseeded.Guard()
 	}
-	exact.Begin(seed, exact.Options{}) // Begin sets GOMAXPROCS to 1, which avoids the race detector's crash too.
+	exact.Begin(seed) // Begin sets GOMAXPROCS to 1, which avoids the race detector's crash too.
 	return exact.End
 }

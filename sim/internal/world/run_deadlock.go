@@ -12,7 +12,7 @@ import (
 
 // executeUnwatched executes the run on a simulated clock, without looking for deadlocks.
 func (w *world) executeUnwatched(r *result.Result) error {
-	exact.Begin(w.seed.Named("jitter").Seed(), exact.Options{})
+	exact.Begin(w.seed.Named("jitter").Seed())
 	defer exact.End()
 	var runErr error
 	err := bubble.Run(func() { runErr = w.execute(r) })
@@ -28,7 +28,7 @@ func (w *world) executeUnwatched(r *result.Result) error {
 // executeWatched executes the run on a simulated clock. If its goroutines deadlock, it adds a
 // failed check to the result instead of returning an error.
 func (w *world) executeWatched(r *result.Result) error {
-	exact.Begin(w.seed.Named("jitter").Seed(), exact.Options{})
+	exact.Begin(w.seed.Named("jitter").Seed())
 	defer exact.End()
 	var runErr error
 	err := deadlock.RunUntil(w.abandoned, func(watch *deadlock.Watch) {

@@ -27,7 +27,6 @@ func main() {
 	runs := flag.Int("runs", 1, "one after the other, in this process")
 	dir := flag.String("dir", "", "folder for the managers' Bolt files; empty: a new one, removed at the end")
 	list := flag.Bool("list", false, "print every event")
-	shuffle := flag.Bool("shuffle", false, "toss the scheduler's coin")
 	inject := flag.String("inject", "", "a source of disorder: outside (a goroutine outside the bubble sends into it) or clock (the wall clock is looked at)")
 	first := flag.Bool("startup", false, "print the first number that the process draws, and end")
 	randomize := flag.Bool("randomize", false, "print a number of each random source after exact.Randomize, and end")
@@ -43,7 +42,7 @@ func main() {
 		return
 	}
 	for range *runs {
-		if err := (run{*seed, *long, *dir, *list, *shuffle, *inject, *quiet}).once(); err != nil {
+		if err := (run{*seed, *long, *dir, *list, *inject, *quiet}).once(); err != nil {
 			fmt.Fprintln(os.Stderr, "trial:", err)
 			os.Exit(1)
 		}
@@ -52,12 +51,12 @@ func main() {
 
 // run is what the flags say.
 type run struct {
-	seed          uint64
-	long          time.Duration
-	dir           string
-	list, shuffle bool
-	inject        string
-	quiet         bool
+	seed   uint64
+	long   time.Duration
+	dir    string
+	list   bool
+	inject string
+	quiet  bool
 }
 
 // once runs the trial and prints its trace.
@@ -75,7 +74,7 @@ func (r run) once() error {
 	outside, stop := beside()
 	defer stop()
 	began := time.Now()
-	exact.Begin(r.seed, exact.Options{Shuffle: r.shuffle})
+	exact.Begin(r.seed)
 	defer exact.End()
 	var failed error
 	if err := bubble.Run(func() {
