@@ -10,7 +10,7 @@ import (
 
 // A rule has the same size limits and attribute names as in OpenSearch.
 const (
-	MaxRuleDescription = 256 // A description has at most this many UTF-16 code units.
+	maxRuleDescription = 256 // A description has at most this many UTF-16 code units.
 	MaxAttributeValues = 10  // An attribute has at most this many values.
 	MaxAttributeLength = 100 // A value has at most this many UTF-16 code units.
 	attributeIndex     = "index_pattern"
@@ -89,8 +89,8 @@ func (r *Rule) faults(strict bool) []string {
 	switch n := len(utf16.Encode([]rune(r.Description))); {
 	case n == 0:
 		faults = append(faults, "Rule description can't be null or empty")
-	case n > MaxRuleDescription:
-		faults = append(faults, fmt.Sprintf("Rule description cannot exceed %d characters.", MaxRuleDescription))
+	case n > maxRuleDescription:
+		faults = append(faults, fmt.Sprintf("Rule description cannot exceed %d characters.", maxRuleDescription))
 	}
 	if r.WorkloadGroup == "" {
 		faults = append(faults, "Rule featureValue can't be null or empty")

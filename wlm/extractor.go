@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// MaxUserInfoFields is the maximum number of fields in the string that [ExtractPrincipal] parses: the
+// maxUserInfoFields is the maximum number of fields in the string that [ExtractPrincipal] parses: the
 // name, the backend roles, the roles, and fields about tenants.
-const MaxUserInfoFields = 8
+const maxUserInfoFields = 8
 
 // ExtractPrincipal parses the user info string of OpenSearch's security plugin:
 // name|backend_roles|roles|tenant. Lists are separated by commas; a '|'
@@ -19,8 +19,8 @@ const MaxUserInfoFields = 8
 // The plugin does not escape commas, so a role with a comma becomes two roles.
 func ExtractPrincipal(info string) (Principal, error) {
 	fields := splitPipes(info)
-	if len(fields) > MaxUserInfoFields {
-		return Principal{}, fmt.Errorf("user info has %d fields: the maximum is %d", len(fields), MaxUserInfoFields)
+	if len(fields) > maxUserInfoFields {
+		return Principal{}, fmt.Errorf("user info has %d fields: the maximum is %d", len(fields), maxUserInfoFields)
 	}
 	p := Principal{User: fields[0]}
 	if p.User == "" {

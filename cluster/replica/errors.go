@@ -18,10 +18,10 @@ var ErrNotLeader = errors.New("not the leader")
 // committed, or may still be.
 var ErrOutcomeUnknown = errors.New("outcome unknown")
 
-// ErrOldStore is returned by [Open] if raft's configuration has servers without IDs even though the
+// errOldStore is returned by [Open] if raft's configuration has servers without IDs even though the
 // store was migrated. That means that an old binary, which uses data format 1, has written to the store
 // since the migration.
-var ErrOldStore = errors.New("release e61ace6 has written to the store after its migration: restore the directory from a backup")
+var errOldStore = errors.New("release e61ace6 has written to the store after its migration: restore the directory from a backup")
 
 // ErrDiverged means that a node has applied different commands than its leader. The error that stops the
 // replica wraps it, and so does the error of any later [Open] of the same store.

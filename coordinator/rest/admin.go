@@ -43,7 +43,7 @@ func (g *guard) checkLogin(r *http.Request) error {
 	if name, password, _ := r.BasicAuth(); !g.passwords.accepts(name, password) {
 		return errUnauthorized
 	}
-	for _, header := range []string{HeaderUser, HeaderRole, HeaderUserInfo} {
+	for _, header := range []string{HeaderUser, HeaderRole, headerUserInfo} {
 		if r.Header[header] != nil {
 			return g.requireAdmin(r, "header "+header)
 		}

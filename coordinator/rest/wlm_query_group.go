@@ -10,8 +10,8 @@ import (
 // Before version 3.0, OpenSearch called workload groups "query groups" and used the names below.
 // [Config.QueryGroupAlias] enables them.
 const (
-	// HeaderQueryGroup is the old name of [HeaderGroup].
-	HeaderQueryGroup = "queryGroupId"
+	// headerQueryGroup is the old name of [HeaderGroup].
+	headerQueryGroup = "queryGroupId"
 
 	oldDefaultGroupID = "DEFAULT_QUERY_GROUP"
 )

@@ -14,10 +14,10 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// ListPage is the default number of rows in a page of _list/wlm_stats, and MaxListPage the maximum.
+// defaultListPage is the default number of rows in a page of _list/wlm_stats, and maxListPage the maximum.
 const (
-	ListPage    = 10
-	MaxListPage = 100
+	defaultListPage = 10
+	maxListPage     = 100
 )
 
 // statsParams are the query parameters of _wlm/stats and _list/wlm_stats. As in OpenSearch, size,
@@ -33,9 +33,9 @@ type page struct {
 }
 
 func (c *call) page() (*page, error) {
-	size := c.number("size", ListPage)
-	if size < 1 || size > MaxListPage {
-		return nil, parseFailure("Invalid value for 'size'. Allowed range: 1 to " + itoa(MaxListPage))
+	size := c.number("size", defaultListPage)
+	if size < 1 || size > maxListPage {
+		return nil, parseFailure("Invalid value for 'size'. Allowed range: 1 to " + itoa(maxListPage))
 	}
 	return &page{
 		size:    size,

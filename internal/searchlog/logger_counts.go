@@ -74,7 +74,7 @@ func loggerOf(rec *record, format string) string {
 	return rec[loggerField].text
 }
 
-func isLogOfOpenSearch(format string) bool { return format == SlowLog || format == AuditLog }
+func isLogOfOpenSearch(format string) bool { return format == SlowLog || format == auditLog }
 
 // A file gets counts for at most maxLoggers loggers, besides the chosen ones. The rest share the name
 // furtherLoggers. That bounds the memory if the logger's column has free text, as with --field logger=msg.

@@ -17,7 +17,7 @@ func Reads(c Check) []probe.Step { return c.(builtinCheck).reads() }
 // FaultKinds returns the kinds of faults that the checks know.
 func FaultKinds() []history.FaultKind { return slices.Collect(maps.Keys(faultKinds)) }
 
-// NewBucketsDistinct returns the check with another maximum than MaxPrincipals.
+// NewBucketsDistinct returns the check with another maximum than maxPrincipals.
 func NewBucketsDistinct(most int) Check {
 	c := newBucketsDistinct()
 	c.maxPairs = most

@@ -5,3 +5,5 @@ func WithLargeSearch(o Options, schedules int) Options {
 	o.largeAfter = &schedules
 	return o
 }
+
+const DefaultDrawn = defaultDrawn

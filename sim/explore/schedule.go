@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// MaxSteps is the maximum number of steps in any schedule. It bounds the memory that [ParseSchedule]
+// maxSteps is the maximum number of steps in any schedule. It bounds the memory that [ParseSchedule]
 // allocates for a short text such as "first×999999999".
-const MaxSteps = 100_000
+const maxSteps = 100_000
 
 // Schedule is one interleaving of threads. A step is one thread's turn to run. Each element
 // stands for one step, and holds the name of the thread. An element such as
@@ -59,7 +59,7 @@ func parseEntry(word string) (e entry, ok bool) {
 }
 
 // ParseSchedule parses the text of a schedule, such as [Schedule.String] returns. It fails
-// if an entry is malformed or there are more than [MaxSteps] steps.
+// if an entry is malformed or there are more than [maxSteps] steps.
 func ParseSchedule(text string) (Schedule, error) {
 	var s Schedule
 	for i, word := range strings.Fields(text) {
@@ -69,8 +69,8 @@ func ParseSchedule(text string) (Schedule, error) {
 				"schedule: entry %d is %q: want THREAD or THREAD×STEPS, optionally followed by @FILE:LINE", i+1, word)
 		}
 		steps, err := strconv.Atoi(cmp.Or(e.count, "1"))
-		if err != nil || steps > MaxSteps-len(s) {
-			return nil, fmt.Errorf("schedule: with entry %d, %q, it has more than %d steps", i+1, word, MaxSteps)
+		if err != nil || steps > maxSteps-len(s) {
+			return nil, fmt.Errorf("schedule: with entry %d, %q, it has more than %d steps", i+1, word, maxSteps)
 		}
 		for range steps {
 			s = append(s, e.thread)

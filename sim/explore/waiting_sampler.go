@@ -23,7 +23,7 @@ const (
 	// other threads by priority.
 	promptly = -1
 	// whenIdle, in [waitingSampler.startOf], marks an action that begins only when the cluster is idle.
-	whenIdle = MaxSteps
+	whenIdle = maxSteps
 )
 
 const (

@@ -5,13 +5,13 @@ import (
 	"strings"
 )
 
-// ContextEvents is the maximum number of equal events in a [Difference].
-const ContextEvents = 5
+// contextEvents is the maximum number of equal events in a [Difference].
+const contextEvents = 5
 
 // Difference is the first difference between two histories.
 type Difference struct {
 	Index  int     // position of the first difference in both histories, from 0
-	Before []Event // the last equal events, up to [ContextEvents]
+	Before []Event // the last equal events, up to [contextEvents]
 	A, B   *Event  // the different events; nil if a history has ended
 }
 
@@ -26,7 +26,7 @@ func FirstDifference(a, b []Event) *Difference {
 	if i == len(a) && i == len(b) {
 		return nil
 	}
-	d := &Difference{Index: i, Before: a[max(0, i-ContextEvents):i]}
+	d := &Difference{Index: i, Before: a[max(0, i-contextEvents):i]}
 	if i < len(a) {
 		d.A = &a[i]
 	}

@@ -14,7 +14,7 @@ func (c *checker) nodeOrOwner(path, name string, words ...string) {
 	// Accept the keywords first, because they can include a remote cluster's alias, which can be "owner".
 	case slices.Contains(words, name):
 	case name == "owner" || name == "owner of":
-		c.errorAt(path, "the owner of which bucket? Write %q", OwnerSyntax)
+		c.errorAt(path, "the owner of which bucket? Write %q", ownerSyntax)
 	case !namesOwner:
 		c.node(path, name, words...)
 	case !slices.Contains(c.groups, bucket.Group):

@@ -17,12 +17,12 @@ import (
 //	owner of reports for alice   the group has a bucket for each user or role
 //
 // The name of the user or role is normalized in the same way as when a node throttles a search. Every name has an
-// owner, even if no search uses its bucket. [Charges] tells whether any search does.
+// owner, even if no search uses its bucket. [chargedNames] tells whether any search does.
 //
 // Start with [ParseOwner].
 
-// OwnerSyntax is the phrase that names a bucket's owner, in the form that help texts and error messages show.
-const OwnerSyntax = "owner of GROUP"
+// ownerSyntax is the phrase that names a bucket's owner, in the form that help texts and error messages show.
+const ownerSyntax = "owner of GROUP"
 
 // SharedBucket names a shared bucket.
 type SharedBucket struct {

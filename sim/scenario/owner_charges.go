@@ -12,13 +12,13 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// maxChargedNames is the most users or roles that [Charges.Warning] lists.
+// maxChargedNames is the most users or roles that [chargedNames.Warning] lists.
 const maxChargedNames = 8
 
-// Charges records which users' and roles' buckets a set of searches would use. A search is "charged" to the name
-// whose bucket it uses. That name depends on the attribute by which a group is limited, so Charges records it for
+// chargedNames records which users' and roles' buckets a set of searches would use. A search is "charged" to the name
+// whose bucket it uses. That name depends on the attribute by which a group is limited, so chargedNames records it for
 // every attribute. Add must not be called concurrently with any other method.
-type Charges struct {
+type chargedNames struct {
 	switches wlm.Switches
 	names    map[charge]bool
 }
@@ -28,11 +28,11 @@ type charge struct {
 	name string
 }
 
-// NewCharges returns an empty Charges for nodes with these switches.
-func NewCharges(s wlm.Switches) *Charges { return &Charges{s, map[charge]bool{}} }
+// newChargedNames returns an empty chargedNames for nodes with these switches.
+func newChargedNames(s wlm.Switches) *chargedNames { return &chargedNames{s, map[charge]bool{}} }
 
 // Add records a search of a principal.
-func (c *Charges) Add(p throttleby.Principal) {
+func (c *chargedNames) Add(p throttleby.Principal) {
 	for _, by := range throttleby.Keys[cluster.Attribute]() {
 		if name := c.switches.ChargedName(wlm.Principal(p), by); name != "" {
 			c.names[charge{by, name}] = true
@@ -43,7 +43,7 @@ func (c *Charges) Add(p throttleby.Principal) {
 // Warning returns a message that no search uses the bucket b, and lists the users or roles whose buckets are used
 // instead. attributes has each attribute by which the group may be limited. Warning returns "" if a search uses the
 // bucket under any of them, or if b names no user or role.
-func (c *Charges) Warning(b SharedBucket, attributes ...cluster.Attribute) string {
+func (c *chargedNames) Warning(b SharedBucket, attributes ...cluster.Attribute) string {
 	isCharged := func(by cluster.Attribute) bool { return c.names[charge{by, b.chargedName(c.switches, by)}] }
 	if b.Principal == "" || slices.ContainsFunc(attributes, isCharged) {
 		return ""

@@ -3,22 +3,22 @@ package scenario
 import "strings"
 
 // This file has what validation, the engines and ctl share about the resource_limits of
-// workload groups: wlmsim's [DefaultResourceLimits], and the rule that the limits on one resource add up to at most 1.
+// workload groups: wlmsim's [defaultResourceLimits], and the rule that the limits on one resource add up to at most 1.
 //
 // Like OpenSearch, a node checks that rule with a floating-point sum. It adds the groups in the order of their IDs,
 // and the rounding depends on that order. So limits that add up to exactly 1 can be accepted with some IDs and
 // rejected with others. Validation uses the names as IDs. [ReorderGroupIDs] gives a run's IDs the same order if
 // necessary, so that a file that is valid can also start. [explainTotal] says why a group does not fit.
 
-// DefaultResourceText names [DefaultResourceLimits] in messages.
+// DefaultResourceText names [defaultResourceLimits] in messages.
 const DefaultResourceText = "the default resource_limits of {cpu: 0.01}"
 
-// DefaultResourceLimits returns the limits of a group whose author gave none, since OpenSearch requires at least one resource
+// defaultResourceLimits returns the limits of a group whose author gave none, since OpenSearch requires at least one resource
 // limit. At most 99 groups can have this default, because the floating-point sum of a hundred such limits is just
 // above 1.
-func DefaultResourceLimits() map[string]float64 { return map[string]float64{"cpu": 0.01} }
+func defaultResourceLimits() map[string]float64 { return map[string]float64{"cpu": 0.01} }
 
-// DefaultResourceAdvice is appended to the error if a new group gets the [DefaultResourceLimits] limits, but the other groups leave too
+// DefaultResourceAdvice is appended to the error if a new group gets the [defaultResourceLimits] limits, but the other groups leave too
 // little CPU for them.
 const DefaultResourceAdvice = "A new group gets " + DefaultResourceText + ": lower another group's cpu limit"
 

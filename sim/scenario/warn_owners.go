@@ -16,7 +16,7 @@ func (f *File) unchargedOwners() (warnings []Warning) {
 		return nil
 	}
 
-	ofGroup := map[string]*Charges{}
+	ofGroup := map[string]*chargedNames{}
 	visit := func(path string, a *Action) {
 		for _, target := range f.namedNodes(a) {
 			b, namesOwner := ParseOwner(target)
@@ -58,7 +58,7 @@ func (a *Action) TargetsRole() bool {
 
 // chargesOf returns the users and roles whose buckets the searches of a group may use. If a search's group is
 // uncertain, the search is included.
-func (f *File) chargesOf(group string) *Charges {
+func (f *File) chargesOf(group string) *chargedNames {
 	// In three cases the file's rules do not show which searches join a group: a step changes a rule or deletes a
 	// group; a search takes its indices from a point in time or a scroll; or there are remote clusters. Assume
 	// then that any search may join the group.
@@ -70,7 +70,7 @@ func (f *File) chargesOf(group string) *Charges {
 		slices.ContainsFunc(slices.Concat(f.actions(InRun), f.actions(InExplore)), obscuresTagging)
 
 	tagger := f.Tagger()
-	charges := NewCharges(tagger.switches)
+	charges := newChargedNames(tagger.switches)
 	add := func(s Traced) {
 		if anyMayJoin || s.Group == group || tagger.Group(s.User, s.Roles, s.Index) == group {
 			charges.Add(throttleby.NewPrincipal(s.User, s.Roles))

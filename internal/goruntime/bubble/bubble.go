@@ -5,14 +5,10 @@ import (
 	"runtime"
 	"runtime/debug"
 	"testing"
-	"time"
 
 	"github.com/wlmsim/wlmsim/internal/goruntime/stackdump"
 	"github.com/wlmsim/wlmsim/internal/goruntime/unseeded"
 )
-
-// Epoch is the time at the start of every bubble.
-var Epoch = time.Date(2000, time.January, 1, 0, 0, 0, 0, time.UTC)
 
 // Run calls f in a new bubble and waits until all goroutines that f started have ended.
 // If f does not return, or goroutines are left, it returns an *Error. The clock stops

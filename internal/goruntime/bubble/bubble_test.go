@@ -42,7 +42,7 @@ func TestHoursOfSimulatedTimePassAtOnce(t *testing.T) {
 		end = time.Now()
 	})
 	require.NoError(t, err)
-	require.Equal(t, bubble.Epoch, start.UTC())
+	require.Equal(t, time.Date(2000, time.January, 1, 0, 0, 0, 0, time.UTC), start.UTC())
 	require.Equal(t, 100*time.Hour, end.Sub(start))
 	require.Equal(t, 100, ticks)
 }

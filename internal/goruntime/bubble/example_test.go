@@ -9,8 +9,9 @@ import (
 
 func ExampleRun() {
 	err := bubble.Run(func() {
+		start := time.Now()
 		time.Sleep(30 * 24 * time.Hour)
-		fmt.Println(time.Since(bubble.Epoch))
+		fmt.Println(time.Since(start))
 	})
 	fmt.Println(err)
 

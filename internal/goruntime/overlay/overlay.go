@@ -45,9 +45,9 @@ func exactSeeds() layer {
 	return layer{added, sources()}
 }
 
-// MissingError says that a source file of the toolchain is not the one that
+// missingError says that a source file of the toolchain is not the one that
 // the overlay was written for.
-type MissingError struct {
+type missingError struct {
 	File string // the path of the source file
 	Text string // the text that the overlay expects in the file
 	Want int    // how often the text should occur
@@ -55,7 +55,7 @@ type MissingError struct {
 }
 
 // Error names the file and the text.
-func (e *MissingError) Error() string {
+func (e *missingError) Error() string {
 	return fmt.Sprintf("%s: found %q %d times, want %d", e.File, e.Text, e.Got, e.Want)
 }
 
@@ -64,7 +64,7 @@ func (e *MissingError) Error() string {
 // file.
 //
 // If a source file does not have a text that an edit expects, Write writes nothing. Its error then joins one
-// [*MissingError] for each such text.
+// [*missingError] for each such text.
 func Write(goroot, dir string) (string, error) {
 	return write(goroot, dir, exactSeeds())
 }
@@ -132,7 +132,7 @@ func apply(path, text string, edits []edit) (string, error) {
 	result := text
 	for _, e := range edits {
 		if got := strings.Count(text, e.anchor); got != e.times && e.times != anyNumber {
-			errs = append(errs, &MissingError{File: path, Text: e.anchor, Want: e.times, Got: got})
+			errs = append(errs, &missingError{File: path, Text: e.anchor, Want: e.times, Got: got})
 			continue
 		}
 		result = e.applyTo(result)

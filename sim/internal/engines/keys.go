@@ -16,9 +16,9 @@ type Key struct {
 	Value reflect.Value
 }
 
-// Walk visits each key that a file sets, and the keys within it if visit returns true. A key
+// walk visits each key that a file sets, and the keys within it if visit returns true. A key
 // that is set to zero is visited only if its field is a pointer.
-func Walk(f *scenario.File, visit func(Key) bool) { walkValue(reflect.ValueOf(f), "", visit) }
+func walk(f *scenario.File, visit func(Key) bool) { walkValue(reflect.ValueOf(f), "", visit) }
 
 func walkValue(v reflect.Value, path string, visit func(Key) bool) {
 	switch v = reflect.Indirect(v); v.Kind() {
@@ -28,7 +28,7 @@ func walkValue(v reflect.Value, path string, visit func(Key) bool) {
 		}
 	case reflect.Slice:
 		for i := range v.Len() {
-			walkValue(v.Index(i), path+ItemPath(v.Index(i), i), visit)
+			walkValue(v.Index(i), path+itemPath(v.Index(i), i), visit)
 		}
 	case reflect.Struct:
 		walkStruct(v, path, visit)
@@ -43,7 +43,7 @@ func walkStruct(v reflect.Value, path string, visit func(Key) bool) {
 			continue
 		}
 		k := Key{
-			Name:  NameOf(v.Type(), field),
+			Name:  nameOf(v.Type(), field),
 			Path:  strings.TrimPrefix(path+"."+tag, "."),
 			Value: reflect.Indirect(value),
 		}
@@ -60,8 +60,8 @@ func walkStruct(v reflect.Value, path string, visit func(Key) bool) {
 	}
 }
 
-// ItemPath returns the last part of the path of a list's item: its name, or else its index.
-func ItemPath(item reflect.Value, i int) string {
+// itemPath returns the last part of the path of a list's item: its name, or else its index.
+func itemPath(item reflect.Value, i int) string {
 	if item.Kind() == reflect.Struct && item.Type().Field(0).Tag.Get("yaml") == ",key" {
 		return "." + item.Field(0).String()
 	}
@@ -70,9 +70,9 @@ func ItemPath(item reflect.Value, i int) string {
 
 var wordStart = regexp.MustCompile(`\B[A-Z]`)
 
-// NameOf returns the name that a field of the struct t has in [Table], such as index.cpu. The part before the dot
+// nameOf returns the name that a field of the struct t has in [Table], such as index.cpu. The part before the dot
 // comes from the struct that declares the field.
-func NameOf(t reflect.Type, field reflect.StructField) string {
+func nameOf(t reflect.Type, field reflect.StructField) string {
 	tag, _, _ := strings.Cut(field.Tag.Get("yaml"), ",")
 	owner := t.Name()
 	if n := len(field.Index); n > 1 {

@@ -17,8 +17,8 @@ import (
 // value cannot run, or "". It can be nil if the engine has no limited keys.
 func (e Engine) Check(f *scenario.File, obstacle func(Key) string) error {
 	var errs scenario.ValidationErrors
-	Walk(f, func(k Key) bool {
-		entry := EntryOf(k.Name)
+	walk(f, func(k Key) bool {
+		entry := entryOf(k.Name)
 		before := len(errs)
 		if entry.Rejected&e != 0 && !requestsNothing(k) {
 			errs = append(errs, f.ErrorAt(k.Path, "%s does not support %s: %s", e, k.Path, entry.Advice))
@@ -52,7 +52,7 @@ func (k Key) items() (items []Key) {
 		return []Key{k}
 	}
 	for i := range k.Value.Len() {
-		items = append(items, Key{k.Name, k.Path + ItemPath(k.Value.Index(i), i), k.Value.Index(i)})
+		items = append(items, Key{k.Name, k.Path + itemPath(k.Value.Index(i), i), k.Value.Index(i)})
 	}
 	return items
 }

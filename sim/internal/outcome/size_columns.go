@@ -45,7 +45,7 @@ func SizeColumns(s *result.Sizing, name string) []SizeColumn {
 	}
 
 	for _, latency := range Latencies() {
-		isShownByDefault := latency.IsUsual() && (latency.Name != "median" || len(s.Goals) == 0 || s.Wanted(name))
+		isShownByDefault := latency.isUsual() && (latency.Name != "median" || len(s.Goals) == 0 || s.Wanted(name))
 		if wanted(latency.Name) || isShownByDefault {
 			all = append(all, latencyColumn(s, name, latency))
 		}

@@ -41,3 +41,5 @@ func (c *Cluster) JudgeAfter(meanwhile func()) []check.Result {
 
 // ProbeLimiters probes the plugins' limiters, as the end of a run does.
 func (c *Cluster) ProbeLimiters() { c.w.probeLimiters() }
+
+type PanicError = panicError

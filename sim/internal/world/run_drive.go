@@ -21,14 +21,14 @@ import (
 // ErrExited is returned by [Drive] if the test function ended its goroutine, as FailNow does.
 var ErrExited = errors.New("the test function called runtime.Goexit")
 
-// PanicError is returned by [Drive] if the test function panicked.
-type PanicError struct {
+// panicError is returned by [Drive] if the test function panicked.
+type panicError struct {
 	Value any
 	Stack string
 }
 
 // Error returns the panic's value and stack trace.
-func (e *PanicError) Error() string {
+func (e *panicError) Error() string {
 	return fmt.Sprintf("the test function panicked: %v\n%s", e.Value, e.Stack)
 }
 
@@ -42,7 +42,7 @@ const defaultLimit = 24 * time.Hour
 //
 // Goroutines that body starts must end soon after it returns. They must not use channels or timers
 // that were created outside the simulation. Besides the errors of Run, Drive returns ErrExited, a
-// *PanicError, or an error if body takes longer than Options.Limit. In that last case, the
+// *panicError, or an error if body takes longer than Options.Limit. In that last case, the
 // goroutine of body is leaked.
 func Drive(f *scenario.File, o Options, body func(*Cluster)) (*result.Result, error) {
 	o.HTTP = true
@@ -69,7 +69,7 @@ func (w *world) runBody(ended chan<- error) {
 	err := ErrExited
 	defer func() {
 		if p := recover(); p != nil {
-			err = &PanicError{p, string(debug.Stack())}
+			err = &panicError{p, string(debug.Stack())}
 		}
 		ended <- err
 	}()
@@ -86,7 +86,7 @@ func (w *world) runBody(ended chan<- error) {
 // its expectations are left out, since they may rely on work that the function never did.
 func (w *world) abort(err error) *steplog.Aborted {
 	aborted := &steplog.Aborted{Err: err, Rows: w.player.StepRows(nil)}
-	_, panicked := errors.AsType[*PanicError](err)
+	_, panicked := errors.AsType[*panicError](err)
 	endedByTest := panicked || errors.Is(err, ErrExited)
 	if !endedByTest || w.player.Context().Err() != nil {
 		return aborted

@@ -145,16 +145,16 @@ func (b *balancer) weight(i int) float64 {
 	return b.upTo[i] - b.upTo[i-1]
 }
 
-// Failover returns the node to which a client moves if it is pinned to the node home, and that node is down. The
+// failover returns the node to which a client moves if it is pinned to the node home, and that node is down. The
 // argument down is how many nodes the client has found down so far, including home. The client tries the other
 // nodes of home's cluster, starting after home: first those with the same roles, and dedicated cluster managers
 // last. All clients of a node use the same order, and so move to the same node.
-func Failover(f *scenario.File, home string, down int) string {
+func failover(f *scenario.File, home string, down int) string {
 	nodes := failoverOrder(f, home)
 	return nodes[down%len(nodes)]
 }
 
-// failoverOrder returns all nodes of home's cluster in the order of [Failover], beginning with home.
+// failoverOrder returns all nodes of home's cluster in the order of [failover], beginning with home.
 func failoverOrder(f *scenario.File, home string) []string {
 	nodes := f.NodeNames()
 	for _, r := range f.Remotes {

@@ -47,13 +47,13 @@ func (p *Planner) Plan(index int, seed uint64, start time.Duration) *Plan {
 }
 
 // NewPlans returns the plans of all loads of a file, for a run in which no load is repeated. down names a node
-// that gets no searches, or is ""; see [Plan.Avoid].
+// that gets no searches, or is ""; see [Plan.markDown].
 func NewPlans(f *scenario.File, seed uint64, down string) []*Plan {
 	planner := NewPlanner(f)
 	plans := make([]*Plan, len(f.Load))
 	for i := range plans {
 		plans[i] = planner.Plan(i, seed, 0)
-		plans[i].Avoid(down)
+		plans[i].markDown(down)
 	}
 	return plans
 }

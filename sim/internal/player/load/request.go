@@ -27,7 +27,7 @@ type Request struct {
 
 	node  string   // node of the current attempt
 	tried []string // nodes that the next attempt skips; see [Request.usable]
-	moves int      // for a client with its own node, how far it has moved in the order of [Failover]
+	moves int      // for a client with its own node, how far it has moved in the order of [failover]
 	// away is the node of the first attempt in the current series of attempts without a response, or "". See
 	// [Request.FailedOverFrom].
 	away string
@@ -40,7 +40,7 @@ type Request struct {
 // Request returns the request for the search s, which is due to be sent at the given time.
 func (p *Plan) Request(s Planned, sent time.Duration) Request {
 	sent += p.lateness(s.Number)
-	_, there, back := p.Trip(s.Number, 1)
+	_, there, back := p.trip(s.Number, 1)
 	return Request{
 		Planned: s,
 		Pending: max(1, p.spec.Searches),
@@ -86,7 +86,7 @@ func (r *Request) EndAttempt(now time.Duration, response Response) (retry bool) 
 	retries429 := false
 	switch {
 	case expired: // Do not record the node in r.away, because it may only be slow.
-		retry = r.plan.Again(0, r.Attempts)
+		retry = r.plan.again(0, r.Attempts)
 		r.moves++
 	case !r.IsMulti() || response.Disconnected || response.Status != http.StatusOK:
 		retry = r.retries(response, r.Pending)
@@ -108,7 +108,7 @@ func (r *Request) EndAttempt(now time.Duration, response Response) (retry bool) 
 		return false
 	}
 
-	wait, there, back := r.plan.Trip(r.Number, r.Attempts+1)
+	wait, there, back := r.plan.trip(r.Number, r.Attempts+1)
 	// The retry must not arrive before now. After a timeout, now is when the node has learned of the
 	// disconnection, which is later than the client gave up. A retry with a shorter latency could otherwise arrive
 	// in the past.
@@ -138,7 +138,7 @@ func (r *Request) updateTried(retries429 bool) {
 // retries reports whether the client resends some searches after this response. If so, it also records the 429s,
 // or the node that gave no response.
 func (r *Request) retries(response Response, searches int) bool {
-	if response.Disconnected || !r.plan.Again(response.Status, r.Attempts) {
+	if response.Disconnected || !r.plan.again(response.Status, r.Attempts) {
 		return false
 	}
 	if response.Status == 0 {

@@ -44,7 +44,7 @@ func (r *Request) usable(available nodeSet) nodeSet {
 }
 
 // routePinned is [Request.route] for a client that has its own node. The client leaves that node only after an
-// attempt got no response, or while the node is avoided. It then tries the other nodes in the order of [Failover].
+// attempt got no response, or while the node is avoided. It then tries the other nodes in the order of [failover].
 func (r *Request) routePinned(available nodeSet) string {
 	p := r.plan
 	home := p.Node(r.Number, 1)

@@ -42,7 +42,7 @@ type Runner struct {
 	activity activityTracker
 	inFlight sync.WaitGroup
 	mu       sync.Mutex
-	senders  map[string]Sender // by [Planned.Sender]
+	senders  map[string]Sender // by [Planned.senderKey]
 	// due has an item for each request that Tally has not counted yet, ordered by the time at which the request is
 	// sent. The item's value is the request's number of searches. See [Runner.CountSent].
 	due minheap.Heap[int]
@@ -82,7 +82,7 @@ func (r *Runner) Run(ctx context.Context, plan *Plan, zero time.Time) {
 func (r *Runner) Wait() { r.inFlight.Wait() }
 
 func (r *Runner) senderOf(s *Planned) Sender {
-	key := s.Sender()
+	key := s.senderKey()
 	r.mu.Lock()
 	sender, known := r.senders[key]
 	r.mu.Unlock()

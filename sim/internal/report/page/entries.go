@@ -14,7 +14,7 @@ import (
 // maxEntryBytes bounds the JSON of a page's entries, and maxDots the number of dots in all their strips (see
 // [strip]). A dot takes four bytes, so the dots can fill at most half of maxEntryBytes.
 const (
-	maxEntryBytes = MaxBytes / 4
+	maxEntryBytes = maxBytes / 4
 	maxDots       = 300_000
 )
 

@@ -13,7 +13,7 @@ import (
 
 // maxHeadlineBytes bounds the text of a page's distinct headlines. A result whose headline does not fit shows its
 // summary instead.
-const maxHeadlineBytes = MaxBytes / 20
+const maxHeadlineBytes = maxBytes / 20
 
 // headline is the text at the top of a result's page, in the form that page.js reads. A result has one if it has
 // reproduced a known bug, or has passed with an expected failure. The text is made from the checks instead of the

@@ -20,14 +20,14 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// MaxBytes bounds a page, so that it can be sent by mail and opens at once.
-const MaxBytes = 10 << 20
+// maxBytes bounds a page, so that it can be sent by mail and opens at once.
+const maxBytes = 10 << 20
 
 //go:embed page.html style.css *.js uplot live/*.js live/*.css live/*.html
 var files embed.FS
 
 // Write writes a page that lists all results. It adds the details of the results that did not pass, and of the
-// first result of each file, profile and known bug. Both are limited to what fits into [MaxBytes]. The page says
+// first result of each file, profile and known bug. Both are limited to what fits into [maxBytes]. The page says
 // what was left out. openHistory opens the history of a run, or returns [fs.ErrNotExist].
 func Write(w io.Writer, results []*result.Result, openHistory func(*result.Result) (fs.File, error)) error {
 	results = withSummaries(results)
@@ -36,7 +36,7 @@ func Write(w io.Writer, results []*result.Result, openHistory func(*result.Resul
 	writePlainVerdicts(&page, results)
 	fmt.Fprintf(&page, "<style>%s%s</style>\n", embedded("uplot/uPlot.min.css"), embedded("style.css"))
 	scripts := []string{"uplot/uPlot.iife.min.js", "elements.js", "metrics.js", "curve.js", "data.js", "profiles.js", "list.js", "lanes.js", "panel.js", "race.js", "loads.js", "latency.js", "holders.js", "steps.js", "drawn.js", "entries.js", "permits.js", "run_charts.js", "run_steps.js", "run.js", "size.js", "page.js"}
-	room := MaxBytes - page.Len()
+	room := maxBytes - page.Len()
 	for _, name := range scripts {
 		room -= len(embedded(name)) + 100
 	}
@@ -87,7 +87,7 @@ func Write(w io.Writer, results []*result.Result, openHistory func(*result.Resul
 }
 
 // maxComparisonBytes bounds the text of a page's comparisons, which leaves most room for the results.
-const maxComparisonBytes = MaxBytes / 20
+const maxComparisonBytes = maxBytes / 20
 
 // aboutJSON returns the JSON of the page's "about" element. It has the data that the scripts need besides the
 // results and their timelines, such as headlines and comparisons.

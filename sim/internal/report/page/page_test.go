@@ -128,7 +128,7 @@ func TestFurtherProfileCrowdsOutNoOtherHistory(t *testing.T) {
 	require.Equal(t, want, regexp.MustCompile(`history-\d`).FindAllString(text, -1))
 }
 
-// A page omits histories and results to stay within MaxBytes, starting with those of runs that passed.
+// A page omits histories and results to stay within maxBytes, starting with those of runs that passed.
 func TestAPageStaysSmall(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")

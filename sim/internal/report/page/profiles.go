@@ -18,7 +18,7 @@ import (
 // results below them.
 const (
 	maxProfileTables = 8
-	maxProfileBytes  = MaxBytes / 50
+	maxProfileBytes  = maxBytes / 50
 	maxStepsAlone    = 24 // steps in the table, if only one file ran under several profiles
 	maxStepsAmong    = 6  // steps in each table otherwise
 	maxPrelude       = 2  // equal steps that a shortened table shows before its first difference

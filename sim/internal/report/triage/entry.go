@@ -139,7 +139,7 @@ func CompareVerdicts(a, b check.Verdict) int {
 }
 
 func ofRun(r *result.Result) (all []*Entry) {
-	interrupted := WasInterrupted(r)
+	interrupted := wasInterrupted(r)
 	for _, c := range r.Checks {
 		if !check.Worse(c.Verdict, check.NotChecked) || (interrupted && c.Verdict != check.Failed) {
 			continue

@@ -20,9 +20,9 @@ const (
 	FinishedCheck = "finished"
 )
 
-// WasInterrupted reports whether a signal has stopped a run or an exploration. Unlike a timeout, a signal does not
+// wasInterrupted reports whether a signal has stopped a run or an exploration. Unlike a timeout, a signal does not
 // point to a problem in the scenario.
-func WasInterrupted(r *result.Result) bool {
+func wasInterrupted(r *result.Result) bool {
 	hasOtherReason := func(c result.Check) bool { return c.Name == ProcessCheck && c.Symptom != Interrupted }
 	return r.Incomplete && !slices.ContainsFunc(r.Checks, hasOtherReason)
 }
@@ -43,15 +43,15 @@ func IsUnfinished(r *result.Result) bool {
 	return r.Incomplete || (r.Exploration != nil && slices.ContainsFunc(r.Checks, endsExploration))
 }
 
-// IsEarlyEnd reports whether r is the extra result that says that a campaign ended early. It belongs to no run.
-func IsEarlyEnd(r *result.Result) bool {
+// isEarlyEnd reports whether r is the extra result that says that a campaign ended early. It belongs to no run.
+func isEarlyEnd(r *result.Result) bool {
 	return r.File == CampaignFile && len(r.Checks) == 1 && r.Checks[0].Name == FinishedCheck
 }
 
 // IsOnlyStopped reports whether a result says no more than that it, or its campaign, was stopped. Such a result is
 // listed, but does not count as a problem of the scenario.
 func IsOnlyStopped(r *result.Result) bool {
-	return IsEarlyEnd(r) || (WasInterrupted(r) && r.Verdict != check.Failed)
+	return isEarlyEnd(r) || (wasInterrupted(r) && r.Verdict != check.Failed)
 }
 
 // Counted returns how many of the results could have shown a failure, which excludes those for which

@@ -33,11 +33,11 @@ func (d *Draft) setShardTimes(spread, factor float64) {
 	}
 }
 
-// Fit adjusts the scenario until its mean search latency matches the cluster's. The cluster reports the
+// fit adjusts the scenario until its mean search latency matches the cluster's. The cluster reports the
 // mean time per shard, but not how much that time varies. A search waits for its slowest shard, so more
 // variation means more latency, and Fit finds the right amount by bisection. simulate must return the mean
 // latency of a scenario's searches.
-func (d *Draft) Fit(simulate func(*scenario.File) (time.Duration, error)) error {
+func (d *Draft) fit(simulate func(*scenario.File) (time.Duration, error)) error {
 	want := d.cluster.Took
 	if want == 0 {
 		d.setShardTimes(usualSpread, 1)

@@ -25,7 +25,7 @@ const (
 const maxMismatch = 1.25
 
 // Verify checks that the imported scenario is valid, and that it behaves like the real cluster. If the durations of
-// the searches come from the cluster's statistics instead of a log, it first calls [Draft.Fit]. It then simulates
+// the searches come from the cluster's statistics instead of a log, it first calls [Draft.fit]. It then simulates
 // the scenario without limits, lists the simulated and observed rates and latencies in d.Fitted, and adds a warning
 // if they differ much. If a log's replay on the cluster's search pools is too slow, it records
 // [scenario.LogQueueing] instead. A scenario from polls is only validated, and so is one in which every search got a
@@ -55,7 +55,7 @@ func (d *Draft) Verify() error {
 	}
 
 	if d.timedByCluster() {
-		if err := d.Fit(d.meanDuration); err != nil {
+		if err := d.fit(d.meanDuration); err != nil {
 			return err
 		}
 	}

@@ -45,10 +45,10 @@ type Watch struct {
 // Run is [bubble.Run], but returns an [*Error] if the bubble deadlocks or leaves goroutines blocked.
 func Run(f func(*Watch)) error { return RunUntil(nil, f) }
 
-// ErrAbandoned means that [RunUntil] has returned before its bubble ended.
-var ErrAbandoned = errors.New("the simulation was abandoned")
+// errAbandoned means that [RunUntil] has returned before its bubble ended.
+var errAbandoned = errors.New("the simulation was abandoned")
 
-// RunUntil is like [Run], but returns [ErrAbandoned] as soon as abandoned is closed.
+// RunUntil is like [Run], but returns [errAbandoned] as soon as abandoned is closed.
 func RunUntil(abandoned <-chan struct{}, f func(*Watch)) error {
 	defer preempt.TrackHolders()()
 	w := &Watch{ended: make(chan error, 1), never: make(chan struct{})}
@@ -74,7 +74,7 @@ func RunUntil(abandoned <-chan struct{}, f func(*Watch)) error {
 			}
 			return err
 		case <-abandoned:
-			return ErrAbandoned
+			return errAbandoned
 		case <-time.After(tick):
 		}
 

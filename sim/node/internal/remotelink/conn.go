@@ -27,7 +27,7 @@ type Dialer func(ctx context.Context, address string) (net.Conn, error)
 
 // open connects to a node of a remote cluster, and reads the [Hello] that the node sends first.
 func (dial Dialer) open(ctx context.Context, address string) (*Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, ConnectTimeout)
+	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
 	socket, err := dial(ctx, address)
 	if err != nil {

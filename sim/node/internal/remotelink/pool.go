@@ -10,8 +10,8 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// ConnectTimeout bounds an attempt to connect to one address, as in OpenSearch.
-const ConnectTimeout = 30 * time.Second
+// connectTimeout bounds an attempt to connect to one address, as in OpenSearch.
+const connectTimeout = 30 * time.Second
 
 // Pool has a node's connections to remote clusters. It is safe for concurrent use.
 type Pool struct {

@@ -65,7 +65,7 @@ func TestPoolRotatesAndReplacesGateways(t *testing.T) {
 		require.ElementsMatch(t, []string{"a", "b", "c"}, nextGateways(t, pool, 3))
 
 		stop["b"]()
-		time.Sleep(2 * ConnectTimeout)
+		time.Sleep(2 * connectTimeout)
 		require.ElementsMatch(t, []string{"a", "c", "d"}, nextGateways(t, pool, 3))
 
 		pool.Update([]cluster.Remote{{Alias: "far", Proxy: true, Addresses: []string{"c"}, Connections: 2}})

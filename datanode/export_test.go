@@ -1,0 +1,3 @@
+package datanode
+
+const MaxResultWindow = maxResultWindow

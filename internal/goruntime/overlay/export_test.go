@@ -1,0 +1,3 @@
+package overlay
+
+type MissingError = missingError

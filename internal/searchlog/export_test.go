@@ -1,0 +1,3 @@
+package searchlog
+
+const AuditLog = auditLog
