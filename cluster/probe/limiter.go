@@ -29,7 +29,8 @@ func (p *Probe) WatchLimiter(ctx context.Context, e Event) (returned func(grante
 	began := time.Now()
 	report(LimiterCalled)
 	return func(granted bool) {
-		e.Values = Values{Waited: time.Since(began), Denied: !granted && ctx.Err() == nil}
+		cancelled := !granted && ctx.Err() != nil
+		e.Values = Values{Waited: time.Since(began), Denied: !granted && !cancelled, Cancelled: cancelled}
 		report(LimiterReturned)
 	}
 }

@@ -163,17 +163,17 @@ func (l *limiterGrants) highestLimit(e *history.Event) int {
 }
 
 // lowestLimit returns the limit against which the denial in e is judged. That is the limit which the search has
-// read, unless the node has since had a lower one, which a limiter is allowed to use.
-func (l *limiterGrants) lowestLimit(e *history.Event) int {
+// read, unless a later cluster state up to the version newest has a lower one, which a limiter is allowed to use.
+func (l *limiterGrants) lowestLimit(e *history.Event, newest uint64) int {
 	states := entry(l.nodes, incarnationOf(e))
-	if states.first == nil || states.newest <= e.Version {
+	if states.first == nil || newest <= e.Version {
 		return e.Limit
 	}
 
 	l.model.mu.Lock()
 	defer l.model.mu.Unlock()
 	lowest := e.Limit
-	for v := states.first.advance(e.Version + 1); v != nil && v.Version() <= states.newest; v = v.next {
+	for v := states.first.advance(e.Version + 1); v != nil && v.Version() <= newest; v = v.next {
 		lowest = min(lowest, bucketLimit(v.State, e.Group))
 	}
 	return lowest

@@ -2,6 +2,7 @@ package simtest_test
 
 import (
 	"context"
+	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -104,6 +105,7 @@ func TestWhichDenialsAreNeedless(t *testing.T) {
 		{"a release in the same instant", oneWaits, "seed=1", 2 * second, false},
 		{"a release just before", oneWaits, "seed=1", 2*second + time.Millisecond, true},
 		{"a lowered limit", oneWaits + "  - {at: 2.5s, put_group: g, node_limit: 1}", "groups.g.node_limit=2", second, false},
+		{"a limit that is lowered later", oneWaits + "  - {at: 3s, put_group: g, node_limit: 1}", "groups.g.node_limit=2", 0, true},
 		{"an update of another group", oneWaits + "  - {at: 2.5s, put_group: h, node_limit: 1}", "seed=1", 3 * second, true},
 		{"a shared permit instead", oneWaits, "groups.g.shared_limit=1", 3 * second, true},
 	} {
@@ -281,7 +283,8 @@ func TestSoundLimiterMakesNoNeedlessDenialInANode(t *testing.T) {
 	o := simtest.Options{Scenario: "groups: {g: {node_limit: 2}}", FailOnNeedlessDenial: true, Plugin: soundPlugin(time.Second)}
 	for _, early := range []bool{false, true} {
 		bounds := interleave.Options{Schedules: few.Schedules, EarlyTimers: early}
-		require.Empty(t, interleaved(t, bounds, o, func(_ testing.TB, n *simtest.SingleNode) {
+		passed := interleavedBody(t, bounds, func(t testing.TB) {
+			n := simtest.Node(t, o)
 			for _, takes := range []time.Duration{time.Second, 2 * time.Second, time.Second, time.Second} {
 				n.Search(simtest.Search{Group: "g", Takes: takes})
 			}
@@ -289,7 +292,11 @@ func TestSoundLimiterMakesNoNeedlessDenialInANode(t *testing.T) {
 			time.Sleep(time.Second)
 			n.PutGroup(simtest.Group{Name: "g", NodeLimit: 1})
 			impatient.Cancel()
-		}))
+		})
+		require.Empty(t, passed.text)
+		if !early {
+			assert.NotContains(t, passed.log, "rejection_justified", "every schedule is judged")
+		}
 	}
 }
 
@@ -301,4 +308,57 @@ func TestEarlyTimersMakeNoDenialNeedless(t *testing.T) {
 		n.Search(simtest.Search{Group: "g", Takes: 1500 * time.Millisecond}).AwaitRunning()
 		n.Search(simtest.Search{Group: "g"})
 	}))
+}
+
+// A goroutine that spins makes the clock run early in every schedule.
+func TestUnjudgedDenialsAreLoggedWithTheirReason(t *testing.T) {
+	o := withLimiter(limitOfOne, newTardy(0))
+	o.FailOnNeedlessDenial = true
+	passed := interleavedBody(t, interleave.Options{Schedules: 3}, func(t testing.TB) {
+		n := simtest.Node(t, o)
+		n.Search(simtest.Search{Group: "g"})
+		var fired atomic.Bool
+		time.AfterFunc(time.Millisecond, func() { fired.Store(true) })
+		for !fired.Load() {
+			runtime.Gosched()
+		}
+	})
+	require.Empty(t, passed.text)
+	assert.Regexp(t, `rejection_justified[^\n]* clock advanced`, passed.log)
+}
+
+// The limiter acquires the only permit for a search, finds that search cancelled, and releases the permit. The
+// search that it denies in between has met a full bucket.
+func TestPermitOfACancelledSearchIsNotFree(t *testing.T) {
+	o := withLimiter(instantNode+limitOfOne+`steps:
+  - {at: 1s, search: cancelled, group: g}
+  - {at: 2s, end: cancelled}
+  - {at: 2s, search: denied, group: g, expect: 429}
+`, func() limiterFunc {
+		var calls atomic.Int32
+		denied := make(chan struct{})
+		return func(ctx context.Context, _ wlm.Bucket, _ int) (func(), bool) {
+			switch calls.Add(1) {
+			case 1:
+				<-ctx.Done()
+				<-denied
+			case 2:
+				close(denied)
+			case 3: // The check for lost permits finds the only one.
+				return func() {}, true
+			}
+			return nil, false
+		}
+	})
+	o.FailOnNeedlessDenial = true
+	assert.Equal(t, check.Passed, checkOf(simtest.Run(t, o, nil), "rejection_justified").Verdict)
+}
+
+func TestNeedlessDenialsNeedTheUnwrappedTest(t *testing.T) {
+	o := withLimiter(limitOfOne, newTardy(0))
+	o.FailOnNeedlessDenial = true
+	failure := interleavedBody(t, interleave.Options{Schedules: 1}, func(t testing.TB) {
+		simtest.Node(struct{ testing.TB }{t}, o)
+	}).text
+	assert.Contains(t, failure, "not a wrapper")
 }

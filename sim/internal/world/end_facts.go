@@ -106,7 +106,9 @@ func (sc *scenarioCluster) facts(took time.Duration, unsettled error) *check.Fac
 		Incarnations: []check.Incarnation{}, States: []check.NodeState{}, Operations: sc.groupOps.list(),
 		Settle: &check.Settle{Bound: sc.settleBound(), Took: took, Err: unsettled},
 	}
-	f.StrictLimiter = sc.w.options.StrictLimiter != nil && sc.w.options.StrictLimiter()
+	if o := &sc.w.options; o.FailOnNeedlessDenial {
+		f.FailOnNeedlessDenial, f.ClockRanEarly = true, o.ClockRanEarly != nil && o.ClockRanEarly()
+	}
 	for _, m := range sc.members.List() {
 		for _, inc := range m.all() {
 			f.Incarnations = append(f.Incarnations, countersOf(inc))

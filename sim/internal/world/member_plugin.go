@@ -51,7 +51,8 @@ func (sc *scenarioCluster) replaceLimiter() {
 // no node had such a limiter.
 func limiterStats(facts finalFacts) (sum *check.LimiterStats) {
 	for sc := range facts {
-		if stats, _ := sc.checks.Limiter(); sum == nil {
+		stats, _ := sc.checks.Limiter()
+		if sum == nil {
 			sum = stats
 		} else if stats != nil {
 			sum.Add(*stats)
