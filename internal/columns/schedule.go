@@ -28,8 +28,8 @@ func Schedule(rows []ScheduleRow, threads []string, width int) []string {
 	return lines
 }
 
-// scheduleCells returns the cells of the table, with the header first. Each row has a dot in the column of its thread. If
-// threads is nil, there is only one such column, and it has the thread's name.
+// scheduleCells returns the cells of the table, with the header first. Each row has a dot in the column of its
+// thread. If threads is nil, there is only one such column, and it has the thread's name.
 func scheduleCells(rows []ScheduleRow, threads []string) [][]string {
 	head := threads
 	if threads == nil {

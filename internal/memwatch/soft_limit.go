@@ -32,6 +32,6 @@ func LimitSoftly(soft, garbagePercent int64) (stop func()) {
 	}
 }
 
-// WorkerLimit is the GOMEMLIMIT of the worker processes that package sim/internal/campaign starts, unless the user has set
-// another.
+// WorkerLimit is the GOMEMLIMIT of the worker processes that package sim/internal/campaign starts, unless the user
+// has set another.
 const WorkerLimit = "1400MiB"

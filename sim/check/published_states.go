@@ -21,7 +21,7 @@ import (
 //		t.Error(change)
 //	}
 //
-// It reads states by reflection, so it also covers fields that are added later.
+// States are read by reflection, so the check also covers fields that are added later.
 
 // window is how many later states must be added before a state may be forgotten.
 const window = 64

@@ -5,8 +5,7 @@ import (
 	"github.com/wlmsim/wlmsim/internal/throttlekey"
 )
 
-// This file converts a group's throttling to the form in which results and status reports
-// describe it.
+// This file converts a group's throttling to the form in which results and status reports describe it.
 //
 //	fmt.Println(LimitOf(g.Name, g.Throttling)) // analytics: 10 per node, by username
 

@@ -2,12 +2,8 @@ package scenario
 
 import "fmt"
 
-// This file supports scenarios in which the seed draws a step's times from ranges, or its node from several. It
-// has what the parser, the player and the reports share about them.
-//
-// [WidthsOf] gives the ranges of a step. [NoEffectSubject] identifies the note that says that a fault had no
-// effect, so that a summary of many seeds can count those notes. [ThreeDots] explains a range that is easily
-// misread.
+// This file has the messages for a fault or an expectation that every seed has missed. That can happen if the seed
+// draws a step's times from ranges, or its node from several.
 
 const untriedAdvice = "add seeds, or narrow the range"
 

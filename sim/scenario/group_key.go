@@ -16,8 +16,8 @@ import (
 
 var numberSuffix = regexp.MustCompile(`#[1-9]\d*$`)
 
-// GroupKey returns the key of the nth group that has had a name, counting from 1. The first group's key is its name, unless
-// that name could be mistaken for a numbered key: the first group named "web#2" has the key "web#2#1".
+// GroupKey returns the key of the nth group that has had a name, counting from 1. The first group's key is its name,
+// unless that name could be mistaken for a numbered key: the first group named "web#2" has the key "web#2#1".
 func GroupKey(name string, nth int) string {
 	if nth <= 1 && !numberSuffix.MatchString(name) {
 		return name

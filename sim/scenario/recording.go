@@ -22,8 +22,8 @@ const (
 	SparedLoad   = "spared"
 )
 
-// IsRecording reports whether wlmsim up --record wrote f, with the searches as rows of CSV files (traces). It is false for a
-// recording whose searches are steps.
+// IsRecording reports whether wlmsim up --record wrote f, with the searches as rows of CSV files (traces). It is
+// false for a recording whose searches are steps.
 func IsRecording(f *File) bool {
 	if len(f.Load) == 0 {
 		return false

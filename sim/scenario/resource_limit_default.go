@@ -2,8 +2,8 @@ package scenario
 
 import "strings"
 
-// This file has what validation, the engines and ctl share about the resource_limits of
-// workload groups: wlmsim's [DefaultResourceLimits], and the rule that the limits on one resource add up to at most 1.
+// This file has what validation, the engines and ctl share about the resource_limits of workload groups: wlmsim's
+// [DefaultResourceLimits], and the rule that the limits on one resource add up to at most 1.
 //
 // Like OpenSearch, a node checks that rule with a floating-point sum. It adds the groups in the order of their IDs,
 // and the rounding depends on that order. So limits that add up to exactly 1 can be accepted with some IDs and
@@ -13,13 +13,13 @@ import "strings"
 // DefaultResourceText names [DefaultResourceLimits] in messages.
 const DefaultResourceText = "the default resource_limits of {cpu: 0.01}"
 
-// DefaultResourceLimits returns the limits of a group whose author gave none, since OpenSearch requires at least one resource
-// limit. At most 99 groups can have this default, because the floating-point sum of a hundred such limits is just
-// above 1.
+// DefaultResourceLimits returns the limits of a group whose author gave none, since OpenSearch requires at least one
+// resource limit. At most 99 groups can have this default, because the floating-point sum of a hundred such limits is
+// just above 1.
 func DefaultResourceLimits() map[string]float64 { return map[string]float64{"cpu": 0.01} }
 
-// DefaultResourceAdvice is appended to the error if a new group gets the [DefaultResourceLimits] limits, but the other groups leave too
-// little CPU for them.
+// DefaultResourceAdvice is appended to the error if a new group gets the [DefaultResourceLimits], but the other
+// groups leave too little CPU for them.
 const DefaultResourceAdvice = "A new group gets " + DefaultResourceText + ": lower another group's cpu limit"
 
 // IsLackOfCPU reports whether a response's reason says that a group's CPU limit does not fit. Nothing else in

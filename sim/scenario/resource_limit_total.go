@@ -14,8 +14,8 @@ import (
 // shownGroups is the maximum number of groups that a message lists.
 const shownGroups = 3
 
-// explainTotal says why adding the valid group g to s takes a resource's total above 1, although the limits that
-// the author wrote add up to at most 1. The cause is then rounding, or a [DefaultResourceLimits] limit. In any other case it
+// explainTotal says why adding the valid group g to s takes a resource's total above 1, although the limits that the
+// author wrote add up to at most 1. The cause is then rounding, or the [DefaultResourceLimits]. In any other case it
 // returns "". hasDefault reports whether the named group has no written limits.
 func explainTotal(s *cluster.State, g *cluster.Group, hasDefault func(name string) bool) string {
 	resource, ok := exceededResource(s, g)

@@ -19,8 +19,8 @@ package exact
 //
 // In the normal build nothing is ordered by a seed, and both functions do nothing.
 
-// BeginObserving does nothing in the normal build. In the deterministic build, it makes the calling goroutine the observer,
-// whose waits do not change the run.
+// BeginObserving does nothing in the normal build. In the deterministic build, it makes the calling goroutine the
+// observer, whose waits do not change the run.
 func BeginObserving() {}
 
 // EndObserving undoes [BeginObserving], and so does nothing in the normal build.

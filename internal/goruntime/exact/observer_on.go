@@ -9,8 +9,8 @@ import _ "unsafe" // for go:linkname
 //go:linkname observe runtime.wlmsimObserve
 func observe(on bool)
 
-// BeginObserving makes the calling goroutine the observer: until [EndObserving], its timers and selects do not change the order of
-// the run's other events.
+// BeginObserving makes the calling goroutine the observer: until [EndObserving], its timers and selects do not change
+// the order of the run's other events.
 func BeginObserving() { observe(true) }
 
 // EndObserving makes the observer an ordinary goroutine again.

@@ -13,8 +13,8 @@ import (
 // and wlmsim merge see a report without the exit code.
 //
 // The warnings of a run are in its result. A "stray" warning is in no run's result, such as the warning about a
-// skipped file, or any warning of a shard without runs. [CampaignWarnings] adds one inconclusive result for those, and
-// [SplitWarnings] takes it out again:
+// skipped file, or any warning of a shard without runs. [CampaignWarnings] adds one inconclusive result for those,
+// and [SplitWarnings] takes it out again:
 //
 //	c := CampaignWarnings{Command: "wlmsim run suite --fail-on-warning"}
 //	c.Add("suite/typo.yml", result.Warning{Message: "skipped"})
@@ -24,8 +24,8 @@ import (
 // checkName is the name of the only check in the extra result that carries a campaign's warnings.
 const checkName = "warnings"
 
-// CampaignWarnings has the warnings that a command has found in its files before it ran any of them. A nil Campaign stands
-// for a command without --fail-on-warning, and adds no result to a report.
+// CampaignWarnings has the warnings that a command has found in its files before it ran any of them. A nil pointer
+// stands for a command without --fail-on-warning, and adds no result to a report.
 type CampaignWarnings struct {
 	Command string // the command line that repeats the campaign
 	// Each of the Warnings has its file's path as the Subject, and at the start of the Message. Line is not set,

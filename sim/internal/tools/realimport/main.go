@@ -41,7 +41,7 @@ func main() {
 	length := flag.Duration("for", time.Minute, "duration of the load")
 	flag.Parse()
 	if err := run(context.Background(), flag.Arg(0), *length); err != nil {
-		fmt.Fprintln(os.Stderr, "slowlog:", err)
+		fmt.Fprintln(os.Stderr, "realimport:", err)
 		os.Exit(1)
 	}
 }
