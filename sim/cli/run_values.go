@@ -32,7 +32,7 @@ func (f *runFlags) readCompared(ctx context.Context, s streams, paths []string, 
 	for _, file := range files {
 		// readFiles has already printed the warnings for the first combination of --set values.
 		// The other combinations print only the warnings that are new.
-		shown := scenario.FaultSet{}
+		shown := scenario.ErrorSet{}
 		shown.Add(warningsUnder(file.parsed, f.profiles))
 		for _, v := range variants[file.path] {
 			file.parsed, file.set = v.parsed, v.set
@@ -70,7 +70,7 @@ func readVariants(read scenarioReader, path string, set []string) (variants []sc
 	if err != nil {
 		return nil, err
 	}
-	combinations, err := scenario.Combinations(lists)
+	combinations, err := scenario.CombineValues(lists)
 	if err != nil {
 		return nil, err
 	}

@@ -10,7 +10,7 @@ import (
 // ordinary scenario, so no key marks it. A recording whose searches are in trace files is recognized by its first
 // load, and by its expectation on that load's throttled searches:
 //
-//	if IsRecording(f) && WasThrottled(f) {
+//	if IsRecording(f) && RecordingHas429s(f) {
 //		fmt.Println("the clients got 429s while they were recorded")
 //	}
 
@@ -33,8 +33,8 @@ func IsRecording(f *File) bool {
 	return first.Name == RecordedLoad && replaysTrace && len(throttledCounts(f)) > 0
 }
 
-// WasThrottled reports whether the live nodes of a recording throttled any search.
-func WasThrottled(f *File) bool {
+// RecordingHas429s reports whether the live nodes of a recording throttled any search.
+func RecordingHas429s(f *File) bool {
 	return slices.ContainsFunc(throttledCounts(f), func(count string) bool { return count != "0" })
 }
 
@@ -69,9 +69,9 @@ var recordedLoadName = regexp.MustCompile(`^(?:` + RecordedLoad + `|` + SparedLo
 // IsRecordedLoad reports whether the recorder may give a load this name.
 func IsRecordedLoad(name string) bool { return recordedLoadName.MatchString(name) }
 
-// OriginOf returns the name of the load from which a spared load was split off, or "" for any other load. If
+// OriginOfSpared returns the name of the load from which a spared load was split off, or "" for any other load. If
 // all searches of the original load were spared, the file has no load with the returned name.
-func OriginOf(load string) string {
+func OriginOfSpared(load string) string {
 	number, isSpared := strings.CutPrefix(load, SparedLoad)
 	if !isSpared || !IsRecordedLoad(load) {
 		return ""

@@ -31,7 +31,7 @@ func TestRecordingIsKnownByWhatTheRecorderWrites(t *testing.T) {
 				f.Expect = append(f.Expect, scenario.Expectation{Always: e})
 			}
 			require.Equal(t, row.wantIs, scenario.IsRecording(f))
-			require.Equal(t, row.wantThrottled, scenario.WasThrottled(f))
+			require.Equal(t, row.wantThrottled, scenario.RecordingHas429s(f))
 		})
 	}
 }

@@ -9,7 +9,7 @@ import (
 // This file reads the lists of values that --set takes in wlmsim run and wlmsim size, as in
 // groups.g.node_limit=2,4,none.
 //
-// [SplitValues] separates the values of one assignment, and [Combinations] pairs those of several. Neither
+// [SplitValues] separates the values of one assignment, and [CombineValues] pairs those of several. Neither
 // knows what a value means.
 
 // SplitValues returns the values of a list, of which there is at least one. Commas separate them, except
@@ -39,9 +39,9 @@ func SplitValues(list string) (all []string) {
 // maxCombinations is the largest number of combinations of --set values that one command may compare.
 const maxCombinations = 1000
 
-// Combinations returns each way to take one item from every list. The last list varies fastest. It
+// CombineValues returns each way to take one item from every list. The last list varies fastest. It
 // fails if there are too many.
-func Combinations(lists [][]string) (all [][]string, err error) {
+func CombineValues(lists [][]string) (all [][]string, err error) {
 	count := 1
 	for _, list := range lists {
 		count *= len(list)

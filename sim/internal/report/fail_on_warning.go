@@ -21,8 +21,8 @@ import (
 //	all := append(runs, c.Stray(runs)...)
 //	runs, c.Warnings = SplitWarnings(all)
 
-// checkName is the name of the only check in the extra result that carries a campaign's warnings.
-const checkName = "warnings"
+// warningsCheck is the name of the only check in the extra result that carries a campaign's warnings.
+const warningsCheck = "warnings"
 
 // CampaignWarnings has the warnings that a command has found in its files before it ran any of them. A nil pointer
 // stands for a command without --fail-on-warning, and adds no result to a report.
@@ -89,14 +89,14 @@ func (c *CampaignWarnings) resultWith(warnings []result.Warning) []*result.Resul
 	if others := len(r.Warnings) - 1; others > 0 {
 		message += fmt.Sprintf(" (and %d more)", others)
 	}
-	r.Add(result.Check{Result: check.Result{Name: checkName, Verdict: check.Inconclusive, Message: message}})
+	r.Add(result.Check{Result: check.Result{Name: warningsCheck, Verdict: check.Inconclusive, Message: message}})
 	return []*result.Result{r}
 }
 
 // SplitWarnings separates the results of runs from the warnings of the results that a [CampaignWarnings] has added.
 func SplitWarnings(results []*result.Result) (runs []*result.Result, warnings []result.Warning) {
 	for _, r := range results {
-		if r.File == triage.CampaignFile && len(r.Checks) == 1 && r.Checks[0].Name == checkName {
+		if r.File == triage.CampaignFile && len(r.Checks) == 1 && r.Checks[0].Name == warningsCheck {
 			warnings = append(warnings, r.Warnings...)
 		} else {
 			runs = append(runs, r)

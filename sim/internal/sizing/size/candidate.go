@@ -54,7 +54,7 @@ func (q *Question) listCandidates() (err error) {
 	for _, a := range q.axes {
 		lists = append(lists, a.values)
 	}
-	combinations, err := scenario.Combinations(lists)
+	combinations, err := scenario.CombineValues(lists)
 	if err != nil {
 		return err
 	}

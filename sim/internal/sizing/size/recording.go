@@ -20,7 +20,7 @@ func sparedLoads(f *scenario.File) map[string]string {
 	}
 	spared := map[string]string{}
 	for _, l := range f.Load {
-		if origin := scenario.OriginOf(l.Name); origin != "" && l.Trace != "" {
+		if origin := scenario.OriginOfSpared(l.Name); origin != "" && l.Trace != "" {
 			spared[origin] = l.Name
 		}
 	}
@@ -62,7 +62,7 @@ func loadsAsLargeAsRecorded(f *scenario.File) (names []string) {
 	}
 	searches := func(name string) int { return len(f.Trace(name)) + len(f.Trace(spared[name])) }
 	for _, l := range f.Load {
-		isPart := hasTrace(f, scenario.OriginOf(l.Name))
+		isPart := hasTrace(f, scenario.OriginOfSpared(l.Name))
 		isOtherClient := scenario.IsRecordedLoad(l.Name) && l.Name != scenario.RecordedLoad && !isPart
 		if isOtherClient && searches(l.Name) >= searches(scenario.RecordedLoad) {
 			names = append(names, l.Name)
