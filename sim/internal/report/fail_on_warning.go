@@ -13,19 +13,19 @@ import (
 // and wlmsim merge see a report without the exit code.
 //
 // The warnings of a run are in its result. A "stray" warning is in no run's result, such as the warning about a
-// skipped file, or any warning of a shard without runs. [CampaignWarnings] adds one inconclusive result for those, and
-// [SplitWarnings] takes it out again:
+// skipped file, or any warning of a shard without runs. [CampaignWarnings] adds one inconclusive result for those,
+// and [SplitWarnings] takes it out again:
 //
 //	c := CampaignWarnings{Command: "wlmsim run suite --fail-on-warning"}
 //	c.Add("suite/typo.yml", result.Warning{Message: "skipped"})
 //	all := append(runs, c.Stray(runs)...)
 //	runs, c.Warnings = SplitWarnings(all)
 
-// checkName is the name of the only check in the extra result that carries a campaign's warnings.
-const checkName = "warnings"
+// warningsCheck is the name of the only check in the extra result that carries a campaign's warnings.
+const warningsCheck = "warnings"
 
-// CampaignWarnings has the warnings that a command has found in its files before it ran any of them. A nil Campaign stands
-// for a command without --fail-on-warning, and adds no result to a report.
+// CampaignWarnings has the warnings that a command has found in its files before it ran any of them. A nil pointer
+// stands for a command without --fail-on-warning, and adds no result to a report.
 type CampaignWarnings struct {
 	Command string // the command line that repeats the campaign
 	// Each of the Warnings has its file's path as the Subject, and at the start of the Message. Line is not set,
@@ -89,14 +89,14 @@ func (c *CampaignWarnings) resultWith(warnings []result.Warning) []*result.Resul
 	if others := len(r.Warnings) - 1; others > 0 {
 		message += fmt.Sprintf(" (and %d more)", others)
 	}
-	r.Add(result.Check{Result: check.Result{Name: checkName, Verdict: check.Inconclusive, Message: message}})
+	r.Add(result.Check{Result: check.Result{Name: warningsCheck, Verdict: check.Inconclusive, Message: message}})
 	return []*result.Result{r}
 }
 
 // SplitWarnings separates the results of runs from the warnings of the results that a [CampaignWarnings] has added.
 func SplitWarnings(results []*result.Result) (runs []*result.Result, warnings []result.Warning) {
 	for _, r := range results {
-		if r.File == triage.CampaignFile && len(r.Checks) == 1 && r.Checks[0].Name == checkName {
+		if r.File == triage.CampaignFile && len(r.Checks) == 1 && r.Checks[0].Name == warningsCheck {
 			warnings = append(warnings, r.Warnings...)
 		} else {
 			runs = append(runs, r)
