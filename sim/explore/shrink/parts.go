@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/wlmsim/wlmsim/internal/groupkey"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -88,7 +89,7 @@ func without(f *scenario.File, removed []part) (*scenario.File, error) {
 		}
 		// A file is invalid if it has the ID of a group that only a removed step created.
 		maps.DeleteFunc(g.GroupIDs, func(key, _ string) bool {
-			name, _ := scenario.ParseGroupKey(key)
+			name, _ := groupkey.Parse(key)
 			return createsGroup(f, name) && !createsGroup(g, name)
 		})
 	})

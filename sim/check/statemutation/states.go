@@ -1,4 +1,4 @@
-package check
+package statemutation
 
 import (
 	"fmt"
@@ -10,25 +10,12 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// This file detects writes into cluster states that a node has already published.
-//
-// A [cluster.State] is immutable, and shares its lists and entries with earlier versions. A
-// command that forgets to copy one of them changes a state that searches may still read.
-//
-//	var states PublishedStates
-//	states.Add(next) // for each state, before the node publishes it
-//	if change := states.Change(); change != "" {
-//		t.Error(change)
-//	}
-//
-// States are read by reflection, so the check also covers fields that are added later.
-
 // window is how many later states must be added before a state may be forgotten.
 const window = 64
 
-// PublishedStates watches the latest states of one node. The zero value is ready, and is not safe for
+// States watches the latest states of one node. The zero value is ready, and is not safe for
 // concurrent use.
-type PublishedStates struct {
+type States struct {
 	watched []watchedState
 	passes  int    // the number of calls of Change
 	change  string // describes the first change that was found, or is ""
@@ -53,7 +40,7 @@ type part struct {
 }
 
 // Add starts watching a state. To bound memory, it checks and forgets old states.
-func (s *PublishedStates) Add(state *cluster.State) {
+func (s *States) Add(state *cluster.State) {
 	if len(s.watched) == 2*window {
 		s.Change()
 		s.watched = slices.Delete(s.watched, 0, window)
@@ -109,7 +96,7 @@ func partAt(field reflect.Value, i int) reflect.Value {
 
 // Change describes the oldest watched state that has changed since it was added, or returns "". Once a change has
 // been found, every later call describes that same change.
-func (s *PublishedStates) Change() string {
+func (s *States) Change() string {
 	s.passes++ // This outdates every part's intactIn, so that all parts are read again.
 	for i := 0; i < len(s.watched) && s.change == ""; i++ {
 		old := s.watched[i]
@@ -127,7 +114,7 @@ func (s *PublishedStates) Change() string {
 
 // firstDifference returns the recorded and the current text of the first part of a field that has changed.
 // Both are "" if none has.
-func (s *PublishedStates) firstDifference(parts []*part, field reflect.Value) (was, now string) {
+func (s *States) firstDifference(parts []*part, field reflect.Value) (was, now string) {
 	if n := countParts(field); n != len(parts) {
 		return "of length " + strconv.Itoa(len(parts)), "of length " + strconv.Itoa(n)
 	}

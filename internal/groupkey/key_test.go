@@ -1,4 +1,4 @@
-package scenario
+package groupkey
 
 import (
 	"testing"
@@ -12,7 +12,7 @@ import (
 func TestKeyIdentifiesOneGroup(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		name, nth := rapid.StringMatching(`[g#012]{1,6}`).Draw(t, "name"), rapid.IntRange(1, 12).Draw(t, "nth")
-		gotName, gotNth := ParseGroupKey(GroupKey(name, nth))
+		gotName, gotNth := Parse(Of(name, nth))
 		require.Equal(t, name, gotName)
 		require.Equal(t, nth, gotNth)
 	})

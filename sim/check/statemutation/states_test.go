@@ -1,4 +1,4 @@
-package check_test
+package statemutation_test
 
 import (
 	"fmt"
@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/check/statemutation"
 )
 
 // An entry is recorded once for all versions that share it, but each check must read it again.
@@ -24,7 +24,7 @@ func TestStatesFindALateWriteAnywhereInALongList(t *testing.T) {
 	for _, w := range writes {
 		for _, place := range []int{0, length / 2, length - 1} {
 			t.Run(fmt.Sprint(w.name, place), func(t *testing.T) {
-				var states check.PublishedStates
+				var states statemutation.States
 				state := cluster.Empty()
 				for i := range length {
 					var err error
@@ -54,7 +54,7 @@ func TestStatesNameTheVersionAndThePartThatChanged(t *testing.T) {
 		"a map":    {func(s *cluster.State) { s.Settings().Persistent["a"] = "b" }, `^version 1, field settings: .*, and is now \{Persistent:\{a:b `},
 	} {
 		for _, later := range []int{0, 300} { // 300 versions push the changed one out of memory
-			var states check.PublishedStates
+			var states statemutation.States
 			state := cluster.Empty()
 			apply := func(command cluster.Command) {
 				var err error
