@@ -125,6 +125,37 @@ func TestWhichDenialsAreNeedless(t *testing.T) {
 	}
 }
 
+// The limiter decides at once, but its responses take 30 ms, as if they came from a remote store.
+func TestSlowLimiterMayDecideAtAnyTimeOfACall(t *testing.T) {
+	const scenario = instantNode + "groups: {g: {node_limit: 4}}\nload: {app: {group: g, rate: 40/s, for: 5s, takes: 100ms}}"
+	for _, row := range []struct {
+		name    string
+		permits int
+		want    check.Verdict
+	}{
+		{"the group's limit", 4, check.Passed},
+		{"a stale limit", 1, check.Failed},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			o := withLimiter(scenario, func() limiterFunc {
+				held := make(chan bool, row.permits)
+				return func(context.Context, wlm.Bucket, int) (func(), bool) {
+					defer time.Sleep(30 * time.Millisecond)
+					select {
+					case held <- true:
+						return func() { <-held }, true
+					default:
+						return nil, false
+					}
+				}
+			})
+			o.FailOnNeedlessDenial = true
+			_, result := recorded(o, nil)
+			assert.Equal(t, row.want, checkOf(result, "rejection_justified").Verdict)
+		})
+	}
+}
+
 func TestWaitsIncludeCancelledSearches(t *testing.T) {
 	for _, row := range []struct {
 		name      string

@@ -155,6 +155,7 @@ func (s *search) describe(r *repetition) {
 	}
 	clauses := own.whyNoPermit(s)
 	for _, part := range s.admissions[1:] {
+		r.waited = max(r.waited, part.waited)
 		if clause := part.describePart(); !slices.Contains(clauses, clause) {
 			clauses = append(clauses, clause)
 		}
