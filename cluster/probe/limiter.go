@@ -29,8 +29,7 @@ func (p *Probe) WatchLimiter(ctx context.Context, e Event) (returned func(grante
 	began := time.Now()
 	report(LimiterCalled)
 	return func(granted bool) {
-		cancelled := !granted && ctx.Err() != nil
-		e.Values = Values{Waited: time.Since(began), Denied: !granted && !cancelled, Cancelled: cancelled}
+		e.Values = Values{Waited: time.Since(began), Granted: granted, Cancelled: ctx.Err() != nil}
 		report(LimiterReturned)
 	}
 }

@@ -125,30 +125,46 @@ func TestWhichDenialsAreNeedless(t *testing.T) {
 	}
 }
 
-// The limiter decides at once, but its responses take 30 ms, as if they came from a remote store.
+// newRemote returns a limiter that decides at once, but whose responses take time, as if they came from a remote store.
+func newRemote(permits int, grantTakes, denialTakes time.Duration) func() limiterFunc {
+	return func() limiterFunc {
+		held := make(chan bool, permits)
+		return func(ctx context.Context, _ wlm.Bucket, _ int) (release func(), ok bool) {
+			takes := denialTakes
+			select {
+			case held <- true:
+				release, takes = func() { <-held }, grantTakes
+			default:
+			}
+			select {
+			case <-time.After(takes):
+			case <-ctx.Done():
+			}
+			return release, release != nil
+		}
+	}
+}
+
 func TestSlowLimiterMayDecideAtAnyTimeOfACall(t *testing.T) {
-	const scenario = instantNode + "groups: {g: {node_limit: 4}}\nload: {app: {group: g, rate: 40/s, for: 5s, takes: 100ms}}"
+	const trip = 30 * time.Millisecond
+	const load = instantNode + "groups: {g: {node_limit: 4}}\nload: {app: {group: g, from: 2s, rate: 40/s, for: 5s, takes: 100ms}}\n"
+	const cancelledEarly = `steps:
+  - {at: 0s, delay: wlm.acquire_begin, node: m1, for: 1s}
+  - {at: 100ms, search: impatient, group: g}
+  - {at: 200ms, end: impatient}`
 	for _, row := range []struct {
-		name    string
-		permits int
-		want    check.Verdict
+		name, scenario string
+		limiter        func() limiterFunc
+		want           check.Verdict
 	}{
-		{"the group's limit", 4, check.Passed},
-		{"a stale limit", 1, check.Failed},
+		{"the group's limit", load, newRemote(4, trip, trip), check.Passed},
+		{"denials at once", load, newRemote(4, trip, 0), check.Passed},
+		{"a search that is cancelled before the call", load + cancelledEarly, newRemote(4, trip, trip), check.Passed},
+		{"a stale limit", load, newRemote(1, trip, trip), check.Failed},
+		{"a stale limit, and denials that outlast many searches", load, newRemote(1, trip, time.Second), check.Failed},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			o := withLimiter(scenario, func() limiterFunc {
-				held := make(chan bool, row.permits)
-				return func(context.Context, wlm.Bucket, int) (func(), bool) {
-					defer time.Sleep(30 * time.Millisecond)
-					select {
-					case held <- true:
-						return func() { <-held }, true
-					default:
-						return nil, false
-					}
-				}
-			})
+			o := withLimiter(row.scenario, row.limiter)
 			o.FailOnNeedlessDenial = true
 			_, result := recorded(o, nil)
 			assert.Equal(t, row.want, checkOf(result, "rejection_justified").Verdict)

@@ -41,8 +41,8 @@ const defaultLimit = 24 * time.Hour
 // have ended, all faults end and the invariants are checked.
 //
 // Goroutines that body starts must end soon after it returns. They must not use channels or timers
-// that were created outside the simulation. Besides the errors of Run, Drive returns ErrExited, a
-// *panicError, or an error if body takes longer than Options.Limit. In that last case, the
+// that were created outside the simulation. Besides the errors of Run, Drive returns ErrExited, or an
+// error if body panics or takes longer than Options.Limit. In that last case, the
 // goroutine of body is leaked.
 func Drive(f *scenario.File, o Options, body func(*Cluster)) (*result.Result, error) {
 	o.HTTP = true

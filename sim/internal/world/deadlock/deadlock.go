@@ -48,7 +48,7 @@ func Run(f func(*Watch)) error { return RunUntil(nil, f) }
 // errAbandoned means that [RunUntil] has returned before its bubble ended.
 var errAbandoned = errors.New("the simulation was abandoned")
 
-// RunUntil is like [Run], but returns [errAbandoned] as soon as abandoned is closed.
+// RunUntil is like [Run], but returns an error as soon as abandoned is closed.
 func RunUntil(abandoned <-chan struct{}, f func(*Watch)) error {
 	defer preempt.TrackHolders()()
 	w := &Watch{ended: make(chan error, 1), never: make(chan struct{})}
