@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/wlmsim/wlmsim/sim/cli/internal/console"
+	"github.com/wlmsim/wlmsim/sim/cli/internal/controlapi"
 )
 
 func TestCtlLimitSetsASharedLimit(t *testing.T) {
@@ -68,7 +68,7 @@ func (staleControlAPI) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 func TestCtlLimitFailsIfANodeLacksOnlyTheSharedLimit(t *testing.T) {
-	client := &console.Client{HTTP: &http.Client{Transport: staleControlAPI{}}, URL: &url.URL{Scheme: "http", Host: "127.0.0.1:1"}}
+	client := &controlapi.Client{HTTP: &http.Client{Transport: staleControlAPI{}}, URL: &url.URL{Scheme: "http", Host: "127.0.0.1:1"}}
 	setLimit := func(shared *string) error {
 		f := ctlFlags{format: "text", workload: workloadFlags{sharedLimit: shared}}
 		return f.setLimit(t.Context(), streams{out: io.Discard, err: io.Discard}, client, []string{"g", "0"})

@@ -17,7 +17,7 @@ import (
 	"github.com/wlmsim/wlmsim/internal/goruntime/synctest"
 	"github.com/wlmsim/wlmsim/internal/shellsyntax"
 	"github.com/wlmsim/wlmsim/internal/testenv"
-	"github.com/wlmsim/wlmsim/sim/cli/internal/console"
+	"github.com/wlmsim/wlmsim/sim/cli/internal/controlapi"
 	"github.com/wlmsim/wlmsim/sim/internal/live/control"
 	"github.com/wlmsim/wlmsim/sim/internal/live/livenet"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -45,7 +45,7 @@ func stubCluster(t *testing.T) (*control.Controller, http.Handler) {
 	controller := control.New(nodes, true)
 	searches := &http.Client{Transport: inProcess(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))}
 	t.Cleanup(func() { require.NoError(t, controller.Close()) })
-	return controller, console.New(console.Config{Controller: controller, Loads: searches, Index: "logs"}).Handler
+	return controller, controlapi.New(controlapi.Config{Controller: controller, Loads: searches, Index: "logs"}).Handler
 }
 
 // inProcess passes each request to a handler, without a socket.
@@ -128,7 +128,7 @@ func TestCtlSuggestsNoCommandThroughTheNodeThatItKilled(t *testing.T) {
 	controller, api := stubCluster(t)
 	server := httptest.NewServer(api)
 	defer server.Close()
-	node := httptest.NewServer(http.RedirectHandler(server.URL+console.PagePath, http.StatusFound))
+	node := httptest.NewServer(http.RedirectHandler(server.URL+controlapi.PagePath, http.StatusFound))
 
 	code, out, errs := command("ctl", "--control", node.URL, "kill", "m2")
 	node.Close()

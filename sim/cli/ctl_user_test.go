@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/wlmsim/wlmsim/sim/cli/internal/console"
+	"github.com/wlmsim/wlmsim/sim/cli/internal/controlapi"
 )
 
 func TestCtlBurstSearchesAsATypedUserWhoDoesNotLogIn(t *testing.T) {
@@ -38,7 +38,7 @@ func TestCtlBurstSearchesAsATypedUserWhoDoesNotLogIn(t *testing.T) {
 			bursts := make(chan sent, 1)
 			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				if strings.HasSuffix(r.URL.Path, "/burst") {
-					var b console.Burst
+					var b controlapi.Burst
 					assert.NoError(t, json.NewDecoder(r.Body).Decode(&b))
 					login, _, _ := r.BasicAuth()
 					bursts <- sent{b.User, login}

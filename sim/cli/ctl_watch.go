@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
-	"github.com/wlmsim/wlmsim/sim/cli/internal/console"
+	"github.com/wlmsim/wlmsim/sim/cli/internal/controlapi"
 	"github.com/wlmsim/wlmsim/sim/internal/live/control"
 )
 
@@ -31,7 +31,7 @@ type obstacleFinder func(*control.Status, control.Target) []string
 // Each obstacle is printed once. prepare returns the function that finds the obstacles. It is called at once, in
 // the background, and may send requests.
 func watchCommand(
-	ctx context.Context, log io.Writer, client *console.Client, prepare func(context.Context) obstacleFinder,
+	ctx context.Context, log io.Writer, client *controlapi.Client, prepare func(context.Context) obstacleFinder,
 ) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	found := make(chan []string)
@@ -72,7 +72,7 @@ func watchCommand(
 
 // pollObstacles requests the cluster's status every [ctlPatience] until ctx ends, and sends the obstacles in each
 // status to found. It sends an empty list too, which shows that the control API still responds.
-func pollObstacles(ctx context.Context, client *console.Client, find obstacleFinder, found chan<- []string) {
+func pollObstacles(ctx context.Context, client *controlapi.Client, find obstacleFinder, found chan<- []string) {
 	for {
 		select {
 		case <-time.After(ctlPatience):
@@ -92,7 +92,7 @@ func pollObstacles(ctx context.Context, client *console.Client, find obstacleFin
 }
 
 // watchVerb is [watchCommand] for any command but burst.
-func watchVerb(ctx context.Context, log io.Writer, client *console.Client, verb string) (stop func()) {
+func watchVerb(ctx context.Context, log io.Writer, client *controlapi.Client, verb string) (stop func()) {
 	find := func(*control.Status, control.Target) []string { return nil }
 	if verb == "limit" || verb == "start" || verb == "stop" {
 		find = updateObstacles

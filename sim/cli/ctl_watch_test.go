@@ -16,7 +16,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/internal/goruntime/synctest"
 	"github.com/wlmsim/wlmsim/internal/testenv"
-	"github.com/wlmsim/wlmsim/sim/cli/internal/console"
+	"github.com/wlmsim/wlmsim/sim/cli/internal/controlapi"
 	"github.com/wlmsim/wlmsim/sim/internal/live/control"
 )
 
@@ -24,8 +24,8 @@ type roundTripper func(*http.Request) (*http.Response, error)
 
 func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
 
-func clientOf(api http.RoundTripper) *console.Client {
-	return &console.Client{
+func clientOf(api http.RoundTripper) *controlapi.Client {
+	return &controlapi.Client{
 		HTTP: &http.Client{Transport: api, Timeout: ctlTimeout},
 		URL:  &url.URL{Scheme: "http", Host: "127.0.0.1:1"},
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/internal/goruntime/synctest"
-	"github.com/wlmsim/wlmsim/sim/cli/internal/console"
+	"github.com/wlmsim/wlmsim/sim/cli/internal/controlapi"
 	"github.com/wlmsim/wlmsim/sim/internal/live/control"
 )
 
@@ -32,7 +32,7 @@ func (api stuckControlAPI) RoundTrip(r *http.Request) (*http.Response, error) {
 // A queued update can outlast ctl's timeout, and its client's leaving does not withdraw it.
 func TestCtlLimitSaysThatATimedOutUpdateCanTakeEffect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		client := &console.Client{
+		client := &controlapi.Client{
 			HTTP: &http.Client{Transport: stuckControlAPI{}, Timeout: ctlTimeout},
 			URL:  &url.URL{Scheme: "http", Host: "127.0.0.1:1"},
 		}
@@ -62,7 +62,7 @@ func TestCtlBurstNamesPausesAndHoldsWithinSeconds(t *testing.T) {
 		api := stuckControlAPI{`{"name": "c1", "state": "running", "holds": ["applier.published", "coordinator.merge"]},
 			{"name": "c2", "state": "paused", "holds": ["coordinator.merge"]},
 			{"name": "d1", "state": "paused", "roles": ["data"]}`}
-		client := &console.Client{HTTP: &http.Client{Transport: api}, URL: &url.URL{Scheme: "http", Host: "127.0.0.1:1"}}
+		client := &controlapi.Client{HTTP: &http.Client{Transport: api}, URL: &url.URL{Scheme: "http", Host: "127.0.0.1:1"}}
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		defer cancel()
 		var log strings.Builder
@@ -107,7 +107,7 @@ func TestCtlBurstWithoutANodeNamesOnlyWhatItCanWaitFor(t *testing.T) {
 					first: `{"leader": "` + c.leader + `", ` + nodes,
 					later: `{"leader": "` + c.laterLeader + `", ` + nodes,
 				}
-				client := &console.Client{HTTP: &http.Client{Transport: api}, URL: &url.URL{Scheme: "http", Host: "127.0.0.1:1"}}
+				client := &controlapi.Client{HTTP: &http.Client{Transport: api}, URL: &url.URL{Scheme: "http", Host: "127.0.0.1:1"}}
 				ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 				defer cancel()
 				var log strings.Builder

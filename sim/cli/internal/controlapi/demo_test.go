@@ -1,4 +1,4 @@
-package console_test
+package controlapi_test
 
 import (
 	"context"
@@ -9,11 +9,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/wlmsim/wlmsim/sim/cli/internal/console"
+	"github.com/wlmsim/wlmsim/sim/cli/internal/controlapi"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// beforeRequest calls a function before each request of a console to a node.
+// beforeRequest calls a function before each request of the control API to a node.
 type beforeRequest func(*http.Request)
 
 func (before beforeRequest) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -39,7 +39,7 @@ func TestDemonstrationIsUndoneIfItsClientDisconnects(t *testing.T) {
 					disconnect()
 				}
 			})}
-			handler := console.New(console.Config{Controller: f.Controller, Switches: switches, Nodes: nodes, Index: "logs"}).Handler
+			handler := controlapi.New(controlapi.Config{Controller: f.Controller, Switches: switches, Nodes: nodes, Index: "logs"}).Handler
 
 			request := httptest.NewRequestWithContext(ctx, "POST", "http://localhost:1/_wlmsim/ctl/demo/"+row.demo, nil)
 			handler.ServeHTTP(httptest.NewRecorder(), request)

@@ -1,4 +1,4 @@
-package console
+package controlapi
 
 import (
 	"bytes"
@@ -106,27 +106,27 @@ func (c *Client) Load(ctx context.Context, l Load, onLine func(LoadLine)) error 
 
 // start sends a command, and returns the response once it has begun. The caller must close its body.
 func (c *Client) start(ctx context.Context, command string, request any) (*http.Response, error) {
-	console, err := c.findConsole(ctx)
+	api, err := c.findAPI(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("find the control API at %s: %w", c.URL.Redacted(), err)
 	}
 	if command == "status" {
-		return c.send(ctx, http.MethodGet, console, apiPath+command, nil)
+		return c.send(ctx, http.MethodGet, api, apiPath+command, nil)
 	}
 	body, err := json.Marshal(request)
 	if err != nil {
 		return nil, err
 	}
 	sender := *c
-	if c.TargetOfAPI != nil && console.Host != c.URL.Host {
-		sender.Target = c.TargetOfAPI(console.Scheme + "://" + console.Host)
+	if c.TargetOfAPI != nil && api.Host != c.URL.Host {
+		sender.Target = c.TargetOfAPI(api.Scheme + "://" + api.Host)
 	}
-	return sender.send(ctx, http.MethodPost, console, apiPath+command, body)
+	return sender.send(ctx, http.MethodPost, api, apiPath+command, body)
 }
 
-// findConsole returns the address of the control API. c.URL may belong to a node instead, and nodes redirect
+// findAPI returns the address of the control API. c.URL may belong to a node instead, and nodes redirect
 // PagePath to the control API's server.
-func (c *Client) findConsole(ctx context.Context) (*url.URL, error) {
+func (c *Client) findAPI(ctx context.Context) (*url.URL, error) {
 	response, err := c.send(ctx, http.MethodGet, c.URL, PagePath, nil)
 	if err != nil {
 		return nil, err

@@ -1,4 +1,4 @@
-package console_test
+package controlapi_test
 
 import (
 	"context"
@@ -10,12 +10,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/sim/cli/internal/console"
+	"github.com/wlmsim/wlmsim/sim/cli/internal/controlapi"
 	"github.com/wlmsim/wlmsim/sim/internal/player/load"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// gate holds the first requests of a console, as the leader's queue does. Each of them takes a channel from
+// gate holds the first requests of the control API, as the leader's queue does. Each of them takes a channel from
 // turns, reports its arrival there, and then waits until that channel is closed.
 type gate struct{ turns chan chan struct{} }
 
@@ -36,8 +36,8 @@ func TestLimitBesideQueuedUpdates(t *testing.T) {
 			switches, err := wlm.Profile(profile)
 			require.NoError(t, err)
 			g := gate{make(chan chan struct{}, 1)}
-			config := console.Config{Controller: other.Controller, Switches: switches, Nodes: &http.Client{Transport: g}}
-			handler := console.New(config).Handler
+			config := controlapi.Config{Controller: other.Controller, Switches: switches, Nodes: &http.Client{Transport: g}}
+			handler := controlapi.New(config).Handler
 
 			// enqueue sends a command whose client gives up while it is queued.
 			enqueue := func(body string) (finish func()) {

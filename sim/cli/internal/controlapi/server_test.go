@@ -1,4 +1,4 @@
-package console_test
+package controlapi_test
 
 import (
 	"cmp"
@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/sim/cli/internal/console"
+	"github.com/wlmsim/wlmsim/sim/cli/internal/controlapi"
 	"github.com/wlmsim/wlmsim/sim/internal/live"
 	"github.com/wlmsim/wlmsim/sim/internal/live/control"
 	"github.com/wlmsim/wlmsim/sim/internal/live/livenet"
@@ -20,7 +20,7 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// fixture is the console of one node, without a listener.
+// fixture is the control API of one node, without a listener.
 type fixture struct {
 	*control.Controller
 	handler http.Handler
@@ -35,8 +35,8 @@ func start(t *testing.T, profile string) fixture {
 	require.NoError(t, c.CreateIndex(t.Context(), cluster.CreateIndex{Name: "logs", UUID: strings.Repeat("x", 22), Shards: 1}))
 	controller, err := c.Control()
 	require.NoError(t, err)
-	config := console.Config{Controller: controller, Switches: switches, Nodes: &http.Client{}, Loads: &http.Client{}, Index: "logs"}
-	return fixture{controller, console.New(config).Handler}
+	config := controlapi.Config{Controller: controller, Switches: switches, Nodes: &http.Client{}, Loads: &http.Client{}, Index: "logs"}
+	return fixture{controller, controlapi.New(config).Handler}
 }
 
 func (f fixture) request(method, command, body string, header http.Header) *httptest.ResponseRecorder {

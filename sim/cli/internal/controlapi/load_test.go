@@ -1,4 +1,4 @@
-package console_test
+package controlapi_test
 
 import (
 	"context"
@@ -16,13 +16,13 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
 	"github.com/wlmsim/wlmsim/internal/goruntime/synctest"
-	"github.com/wlmsim/wlmsim/sim/cli/internal/console"
+	"github.com/wlmsim/wlmsim/sim/cli/internal/controlapi"
 	"github.com/wlmsim/wlmsim/sim/internal/live/control"
 	"github.com/wlmsim/wlmsim/sim/internal/player/load"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// scriptedNodes is a console in a bubble, with the nodes m1 and m2, of which m2 leads. The test decides what they
+// scriptedNodes is a control API in a bubble, with the nodes m1 and m2, of which m2 leads. The test decides what they
 // report and how they respond. At first a search takes 100 ms and holds a permit.
 type scriptedNodes struct {
 	fixture
@@ -54,7 +54,7 @@ func withScriptedNodes(t *testing.T, test func(*scriptedNodes)) {
 		}
 		s.Controller = control.New(nodes, true)
 		defer s.Close()
-		s.handler = console.New(console.Config{Controller: s.Controller, Loads: &http.Client{Transport: s}, Index: "logs"}).Handler
+		s.handler = controlapi.New(controlapi.Config{Controller: s.Controller, Loads: &http.Client{Transport: s}, Index: "logs"}).Handler
 		go s.Watch(t.Context(), func(line string) { s.locked(func() { s.log = append(s.log, line) }) })()
 		time.Sleep(50 * time.Millisecond) // between two polls
 		test(s)
@@ -88,7 +88,7 @@ func (s *scriptedNodes) RoundTrip(r *http.Request) (*http.Response, error) {
 // startedLoad is the client of a load. Its channel has room for all lines.
 type startedLoad struct {
 	*httptest.ResponseRecorder
-	lines      chan console.LoadLine
+	lines      chan controlapi.LoadLine
 	disconnect func()
 	stalled    chan struct{} // if set, every write waits until it is closed
 }
@@ -97,7 +97,7 @@ func (l *startedLoad) Write(p []byte) (int, error) {
 	if l.stalled != nil {
 		<-l.stalled
 	}
-	var line console.LoadLine
+	var line controlapi.LoadLine
 	err := json.Unmarshal(p, &line)
 	l.lines <- line
 	return len(p), err
@@ -105,7 +105,7 @@ func (l *startedLoad) Write(p []byte) (int, error) {
 
 func (s *scriptedNodes) startLoad(body string, stalled chan struct{}) *startedLoad {
 	ctx, disconnect := context.WithCancel(s.t.Context())
-	l := &startedLoad{httptest.NewRecorder(), make(chan console.LoadLine, 1000), disconnect, stalled}
+	l := &startedLoad{httptest.NewRecorder(), make(chan controlapi.LoadLine, 1000), disconnect, stalled}
 	r := httptest.NewRequestWithContext(ctx, http.MethodPost, "http://localhost/_wlmsim/ctl/load", strings.NewReader(body))
 	r.Header.Set("Accept", "application/x-ndjson")
 	go func() {
@@ -117,20 +117,20 @@ func (s *scriptedNodes) startLoad(body string, stalled chan struct{}) *startedLo
 }
 
 // rest waits for the end of the response, and returns the lines that have not been read.
-func (l *startedLoad) rest() (lines []console.LoadLine) {
+func (l *startedLoad) rest() (lines []controlapi.LoadLine) {
 	for line := range l.lines {
 		lines = append(lines, line)
 	}
 	return lines
 }
 
-func (l *startedLoad) result() console.LoadResult {
+func (l *startedLoad) result() controlapi.LoadResult {
 	lines := l.rest()
 	return lines[len(lines)-1].LoadResult
 }
 
 // after waits, and returns the latest line.
-func (l *startedLoad) after(d time.Duration) (line console.LoadLine) {
+func (l *startedLoad) after(d time.Duration) (line controlapi.LoadLine) {
 	time.Sleep(d)
 	synctest.Wait()
 	for len(l.lines) > 0 {
@@ -165,7 +165,7 @@ func TestLoadRowsHistoryAndLogAddUpToItsTotals(t *testing.T) {
 		}
 		total := lines[5].LoadResult
 		require.InDelta(s.t, 175, total.Served, 40)
-		require.Equal(s.t, console.LoadResult{Totals: total.Totals}, total, "no warning and nothing skipped")
+		require.Equal(s.t, controlapi.LoadResult{Totals: total.Totals}, total, "no warning and nothing skipped")
 		require.Equal(s.t, []uint64{total.Served, total.Served, total.Served}, []uint64{inRows, inHistory, uint64(len(s.searches))})
 		s.locked(func() { require.Contains(s.t, s.log, `load "ctl-1" ended: `+total.String()) })
 
@@ -325,7 +325,7 @@ func TestLoadCountsWhatTheNodeCounts(t *testing.T) {
 	disconnect()
 	<-done
 
-	var r console.LoadResult
+	var r controlapi.LoadResult
 	require.NoError(t, json.Unmarshal(w.Body.Bytes(), &r))
 	if r.GaveUp > 0 {
 		t.Skip("the machine stalled for longer than the load waits for its last searches")
