@@ -68,6 +68,7 @@ func (l *link) sendResetLocked() {
 // transmitLocked schedules the reset's arrival. Resets have their own random numbers, so sending one does not
 // change the latency of any other message.
 func (r *keptReset) transmitLocked() {
+	r.link.traffic.Messages++
 	delay := r.link.streamDelayLocked(r.link.flowLocked("reset", r.to.port).next())
 	n := r.link.from.net
 	n.scheduleLocked(n.nowLocked()+delay, r)
@@ -82,6 +83,7 @@ func (r *keptReset) arriveLocked(uint64) (Delivery, bool) {
 		r.link.stalledResets = append(r.link.stalledResets, r)
 		return Delivery{}, false
 	}
+	r.link.lastWasRefusal = false
 	report := r.to.onBreak
 	r.link.from.net.unlocked(func() { report(r.from) })
 	return Delivery{Kind: Reset, From: r.link.from.name, To: r.link.to.name, Port: r.to.port}, true

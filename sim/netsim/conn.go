@@ -13,7 +13,8 @@ import (
 // stream is a connection.
 type stream struct {
 	id             uint64
-	port           int // the listener's port
+	port           int  // the listener's port
+	isPoll         bool // see [Traffic.Polls]
 	dialer, server conn
 	there, back    half // from the dialer to the server, and back
 }

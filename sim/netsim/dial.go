@@ -76,6 +76,7 @@ func (h *Host) newDial(address string) (*conn, error) {
 func (n *Network) newStreamLocked(from, to *Host, port int) *stream {
 	s := &stream{id: n.streams, port: port}
 	there, back := from.linkLocked(to), to.linkLocked(from)
+	s.isPoll = to.listeners[port] == nil && back.lastWasRefusal
 	seeds := there.flowLocked("stream", port).next()
 	s.there = half{net: n, from: &s.dialer, to: &s.server, link: there, back: back, seed: seeds.Next()}
 	s.back = half{net: n, from: &s.server, to: &s.dialer, link: back, back: there, seed: seeds.Next()}

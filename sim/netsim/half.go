@@ -94,6 +94,7 @@ func (h *half) tail() *sending { return h.items.at(h.items.len - 1) }
 
 func (h *half) delayLocked() int64 {
 	h.count++
+	h.countLocked()
 	return h.link.streamDelayLocked(message(h.seed, h.count))
 }
 
@@ -164,7 +165,7 @@ func (h *half) arriveLocked(seq uint64) (Delivery, bool) {
 func (h *half) arriveNowLocked() (Delivery, bool) {
 	h.seq = 0
 	if h.link.cuts > 0 {
-		h.link.traffic++
+		h.countLocked()
 		h.stallLocked()
 		return Delivery{}, false
 	}
@@ -187,6 +188,7 @@ func (h *half) deliveryLocked(item sending) Delivery {
 
 // applyLocked applies a message at the reader's end.
 func (h *half) applyLocked(item sending) {
+	h.link.lastWasRefusal = item.what == Refused
 	switch item.what {
 	case Dialled:
 		h.to.dialledLocked()

@@ -129,7 +129,7 @@ func (p *PacketConn) tapLocked(l *link, port int, b []byte) {
 // sendLocked sends a datagram with the faults of its link.
 func (p *PacketConn) sendLocked(f *flow, port int, b []byte) {
 	n := p.host.net
-	f.link.traffic++
+	f.link.countDatagramLocked(port)
 	fate := f.link.faultsLocked().datagramFate(f.next())
 	switch {
 	case p.closed: // The socket was closed while tapLocked had released the lock.
@@ -189,7 +189,7 @@ func (d *datagram) arriveLocked(uint64) (Delivery, bool) {
 	p := l.to.packets[d.port]
 	switch {
 	case l.cuts > 0:
-		l.traffic++
+		l.countDatagramLocked(d.port)
 		n.stats.Cut++
 		report.Why = ByCut
 	case p == nil:

@@ -60,7 +60,7 @@ func TestStepWithoutEffectWarns(t *testing.T) {
 		"get_stats, deleted group":    {[]string{"at: 1s, delete_group: g", "at: 2s, get_stats: g, via: m1, expect: total_throttled == 0"}, "", "5: .*node m1 has no group g"},
 		"stats of a recreated group":  {[]string{burst, "at: 4s, delete_group: g", "at: 5s, put_group: g"}, "expect: [stats.m1.g.total_throttled == 0]", "7: stats.m1.g lost counters.*deleted"},
 		"delay by nothing":            {[]string{"at: 1s, delay: datanode.answer, node: d1, by: 0s, for: 2s", search}, "", "4: .* by is 0s"},
-		"link to a crashed node":      {[]string{"at: 0s, crash: d1, for: 4s", "at: 1s, link: [m1, d1], latency: 9ms, for: 2s"}, "", "5: .* between running nodes"},
+		"link to a crashed node":      {[]string{"at: 0s, crash: d1, for: 4s", "at: 1s, link: [m1, d1], latency: 9ms, for: 2s"}, "", "5: .* no message crossed"},
 		"rule without a match":        {[]string{"at: 1s, put_rule: r, group: g, indices: [lgos]", search + ", index: logs"}, "", `4: rule "r" .* matches no search`},
 		"load before its group":       {[]string{"at: 2s, put_group: h"}, "load: {a: {group: h, burst: 2}}", "5: load a sent all its searches before group h existed"},
 		"load without a user":         {[]string{"at: 1s, put_group: g, by: username", search + ", user: u"}, "load: {l: {group: g, from: 2s, burst: 2}}", "6: load l is never throttled"},
@@ -177,8 +177,9 @@ func TestLiveStepsRecordEffects(t *testing.T) {
 	testenv.Slow(t)
 	r, err := world.RunLive(context.Background(), withSteps(t, []string{
 		"at: 0s, delay: datanode.answer, node: m1", "at: 0s, link: [[m1, d1], rest], loss: 1", "at: 0s, link: [m1, d1], latency: 1ms", "at: 0s, search: a",
-		"after: a, crash: d1, id: down", "after: a, link: [m1, d1], loss: 1, id: cut", "after: a, search: b, via: m1, timeout: 50ms", "after: b, end: cut", "after: cut, end: down",
+		"after: a, crash: d1, id: down", "after: a, search: noticed, via: m1", "after: noticed, link: [m1, d1], loss: 1, id: cut",
+		"after: noticed, search: b, via: m1, timeout: 50ms", "after: b, end: cut", "after: cut, end: down",
 	}, ""), world.Options{})
 	require.NoError(t, err)
-	require.Regexp(t, "^4: .* nothing reached.*\n5: .* rest is empty.*\n9: .* no message crossed.*\n$", warningsOf(r))
+	require.Regexp(t, "^4: .* nothing reached.*\n5: .* rest is empty.*\n10: .* no message crossed.*\n$", warningsOf(r))
 }

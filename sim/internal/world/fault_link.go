@@ -21,11 +21,11 @@ func (w *world) link(l *scenario.Link, effect *player.Effect) error {
 	if err != nil {
 		return err
 	}
-	fault := &linkFault{links: linksBetween(sides, l.OneWay), values: w.local.linkFaults(&l.Network), stepValues: l.Network, effect: effect, outage: w.outage}
+	fault := &linkFault{links: linksBetween(sides, l.OneWay), values: w.local.linkFaults(&l.Network), stepValues: l.Network, effect: effect, areRemote: w.areRemote}
 	if len(fault.links) == 0 {
 		effect.Miss("rest is empty, since every node is on another side")
 	} else {
-		effect.Miss("no message crossed these links between running nodes while it was in force, or other faults overrode it")
+		effect.Miss("no message crossed these links while it was in force, or other faults overrode it")
 	}
 	return w.mode.network.link(w, l, sides, fault)
 }
@@ -48,14 +48,10 @@ func (simulatedNetwork) link(w *world, l *scenario.Link, sides [][]string, fault
 	return nil
 }
 
-// outage identifies a node's current downtime. It returns 0 if the node is running, and otherwise
-// the number of times that it has finished shutting down. If two calls return the same number above 0, the node
-// was down for the whole time between them, unless it is still shutting down at the second call.
-func (w *world) outage(node string) int {
-	if m := w.member(node); m != nil && m.current.Load() == nil {
-		return len(m.all())
-	}
-	return 0
+// areRemote reports whether two nodes are in different clusters.
+func (w *world) areRemote(a, b string) bool {
+	one, other := w.member(a), w.member(b)
+	return one != nil && other != nil && one.cluster != other.cluster
 }
 
 // linksBetween returns every (sender, receiver) pair of nodes that are on different sides. Each
@@ -207,19 +203,17 @@ type linkFault struct {
 	values     netsim.Faults      // values is the cluster's normal link behavior, overridden by stepValues.
 	stepValues scenario.Network   // stepValues has only the values that the scenario's step sets explicitly.
 	effect     *player.Effect
-	outage     func(node string) int // outage tells whether a node is down; see [world.outage]. It is nil if the fault is permanent.
+	areRemote  func(a, b string) bool // This is [world.areRemote], or nil if the fault is permanent.
 }
 
 // linkStack holds the network faults that are in force, oldest first. A link is the one-way path
 // from one node to another. Where several faults apply to a link, each value, such as latency or
 // loss, comes from the newest fault that sets it.
 type linkStack struct {
-	mu      sync.Mutex
-	active  player.InForce[linkFault]
-	traffic map[[2]string]uint64 // traffic has each link's traffic counter as of the last time that a fault on it began or ended.
-	// outages tells whether each link's sender and receiver were down when a fault on it last began
-	// or ended; see [world.outage].
-	outages map[[2]string][2]int
+	mu     sync.Mutex
+	active player.InForce[linkFault]
+	// traffic has each link's traffic as of the last time that a fault on it began or ended.
+	traffic map[[2]string]netsim.Traffic
 }
 
 // toggle starts a network fault, or ends it if it is already in force. It then updates the affected
@@ -227,25 +221,21 @@ type linkStack struct {
 //
 // Before that, it records which faults have had an effect, so that the run can warn about those
 // that had none. The faults on a link had an effect if it has carried traffic since a fault on it
-// last began or ended. Traffic does not count if the sender or the receiver was down for all that
-// time, since it would have been lost anyway.
+// last began or ended. Within a cluster, [netsim.Traffic.Polls] do not count, since nothing waits for
+// their refusals. Between clusters, a search does.
 func (s *linkStack) toggle(n *netsim.Network, fault *linkFault) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.traffic == nil {
-		s.traffic, s.outages = map[[2]string]uint64{}, map[[2]string][2]int{}
+		s.traffic = map[[2]string]netsim.Traffic{}
 	}
 	for l := range fault.links {
-		traffic := n.Traffic(l[0], l[1])
-		outage := [2]int{}
-		if fault.outage != nil {
-			outage = [2]int{fault.outage(l[0]), fault.outage(l[1])}
-		}
-		stayedDown := func(end int) bool { return outage[end] > 0 && outage[end] == s.outages[l][end] }
-		if traffic != s.traffic[l] && !stayedDown(0) && !stayedDown(1) {
+		before, now := s.traffic[l], n.Traffic(l[0], l[1])
+		pollsCount := fault.areRemote != nil && fault.areRemote(l[0], l[1])
+		if now.Messages != before.Messages || (pollsCount && now.Polls != before.Polls) {
 			s.markEffectiveLocked(l)
 		}
-		s.traffic[l], s.outages[l] = traffic, outage
+		s.traffic[l] = now
 	}
 	if !s.active.Remove(fault) {
 		s.active.Add(fault)

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/wlmsim/wlmsim/cluster/gossip"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/live"
 	"github.com/wlmsim/wlmsim/sim/internal/live/livenet"
@@ -141,11 +142,11 @@ func (n *socketNetwork) tap(self, peer string, incoming, datagram bool) func([]b
 
 // markEffective is called for each message between nodes. It records which network faults affected
 // the message, so that the run does not warn that they did nothing. Among the faults between the
-// two nodes, those are every partition and the newest fault. Messages from or to a node that is
-// down do not count.
+// two nodes, those are every partition and the newest fault. A message to a node that is down
+// counts only until the sender knows of the outage, since the message would bring back the reset that tells of it.
 func (n *socketNetwork) markEffective(self *member, peer string, incoming bool) {
 	from, to := self, n.endpointAt(peer).member
-	if to == nil || to.current.Load() == nil || from.current.Load() == nil {
+	if to == nil || from.current.Load() == nil || from.knowsOutageOf(to) {
 		return
 	}
 	if incoming {
@@ -160,6 +161,13 @@ func (n *socketNetwork) markEffective(self *member, peer string, incoming bool) 
 			overridden = true
 		}
 	}
+}
+
+// knowsOutageOf reports whether peer is down, and m already lists it as dead.
+func (m *member) knowsOutageOf(peer *member) bool {
+	running := m.current.Load()
+	isDeadPeer := func(listed gossip.Member) bool { return listed.Name == peer.name && !listed.Alive }
+	return running != nil && peer.current.Load() == nil && slices.ContainsFunc(running.node.Members(), isDeadPeer)
 }
 
 // link starts a partition or a latency, the only link faults that a live run supports.
