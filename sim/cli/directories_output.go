@@ -57,7 +57,8 @@ func (o earlierOutput) isShrunk(path string) bool {
 		return false
 	}
 	small, text := shrink.Shrunk{File: parsed, Failure: failure}, readHead(path, maxScenarioBytes)
-	absolute, _ := filepath.Abs(path) // After an error, this spelling just does not match.
+	text = bytes.Replace(text, []byte("\n# message: "), []byte("\n# failure: "), 1) // That is its current name.
+	absolute, _ := filepath.Abs(path)                                               // After an error, this spelling just does not match.
 	spellings := []string{filepath.Clean(path), absolute}
 	if o.isOut(filepath.Dir(path)) {
 		spellings = append(spellings, filepath.Join(o.out, filepath.Base(path)))

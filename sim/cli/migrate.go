@@ -45,10 +45,7 @@ func migrate(s streams, paths []string, exploration bool) error {
 	case f.Exploration() != f:
 		safetext.Printf(s.err, "%s: the explore: block now needs a file of its own; print that with --explore\n", path)
 	}
-	header := ""
-	if original := files[0].parsed; original.Saved() {
-		header = original.Header() // Without it, a shrunk file or a recording could get another verdict.
-	}
+	header := files[0].parsed.FormerHeader() // Without it, an old shrunk file or recording could get another verdict.
 	_, err = fmt.Fprintf(s.out, "%s%s", header, scenario.Print(f))
 	return err
 }

@@ -2,9 +2,9 @@ package result
 
 import "github.com/wlmsim/wlmsim/sim/check"
 
-// Untried is a step that had no effect in a run, or an expectation that the run has not checked. By itself it
-// changes no verdict, because another seed, profile or --set value may try it. A command that finds it untried in all
-// runs of the file makes their passes inconclusive.
+// Untried is a step that had no effect in a run or an exploration, or an expectation that a run has not checked. By
+// itself it changes no verdict, because another seed, profile or --set value may try it. A command that finds it
+// tried by no run of the file makes their passes inconclusive.
 type Untried struct {
 	Name    string `json:"name"`           // a step's path for --set, or the name of an expectation's check
 	Line    int    `json:"line,omitempty"` // line number in the file, or 0 if there is none

@@ -40,8 +40,6 @@ type names struct {
 	// observedErrors lists each request ID for which an expression of explore.observe reads ID.error; see
 	// [guards.addField]. It is filled only in the scope [InExplore].
 	observedErrors []string
-	// saved is the [File.Saved] of the expression's file.
-	saved bool
 }
 
 // responseVar is the hidden variable that holds the response for an expectation in a request's own
@@ -49,7 +47,7 @@ type names struct {
 const responseVar = "$response"
 
 func (f *File) names(scope Scope) *names {
-	n := &names{vars: map[string]any{}, requests: map[string]*Step{}, observed: map[string]unit{}, saved: f.Saved()}
+	n := &names{vars: map[string]any{}, requests: map[string]*Step{}, observed: map[string]unit{}}
 	if scope != InOutcome {
 		c := &checker{file: f.Filled()}
 		c.collect()
@@ -104,7 +102,6 @@ func (n *names) forResponse(a *Action) *names {
 	return &names{
 		vars:   fieldsOfAnswer(a.Unanswered()),
 		nodes:  n.nodes,
-		saved:  n.saved,
 		groups: n.groups,
 		answer: a.Unanswered(),
 		ownID:  a.ID(),

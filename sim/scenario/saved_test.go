@@ -26,6 +26,7 @@ func TestOnlySavedFilesAndExplorationsDefaultToFastDetection(t *testing.T) {
 		{"a shrunk file that names a detection", header + "cluster: {failure_detection: opensearch}\n" + steps, "opensearch"},
 		{"a generated test", "generated: true\n" + steps, "fast"},
 		{"a recording", "# Recorded by wlmsim up. It expects what the live nodes answered.\n" + steps, "fast"},
+		{"a current shrunk file", "# check: settles\n# failure: there is no leader\n# seed: 2\n" + steps, "opensearch"},
 		{"an exploration", "explore: {node: m1, actors: {one: [{search: a}]}}", "fast"},
 	} {
 		t.Run(row.name, func(t *testing.T) {

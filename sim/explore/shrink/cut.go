@@ -32,8 +32,8 @@ var neverRemoved = []string{"Cluster", "Node", "Nodes", "Managers", "Data", "Fai
 
 // neverChanged names the fields that [cutter.fields] skips. The first four select the run, the throttle under
 // test and the schedules to explore. At is left to [cutter.shortenWait]. A shorter Every or Per would make a load
-// send more searches, not fewer.
-var neverChanged = []string{"Seed", "Profile", "Switches", "Preemptions", "At", "Every", "Per"}
+// send more searches, not fewer. AllowNoEffect matters only once the file passes again.
+var neverChanged = []string{"Seed", "Profile", "Switches", "Preemptions", "At", "Every", "Per", "AllowNoEffect"}
 
 // minDuration is the least to which a cut lowers a duration, because a load whose searches take no time may never
 // end. A cut can still remove an optional duration, or reduce the gap before a step to 0.

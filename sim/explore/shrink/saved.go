@@ -24,7 +24,7 @@ func (s *Shrunk) Repeat(path string) string {
 // Text returns the text of the scenario file to save at path. Comments at the top say how the file fails:
 //
 //	# check: rejection_attribution
-//	# message: a throttled search was counted against the wrong group: ...
+//	# failure: a throttled search was counted against the wrong group: ...
 //	# schedule: update applier first×4 second×4 applier
 //	# repeat: wlmsim explore lag.reviewed.yaml --schedule 'update applier ...'
 //
@@ -35,7 +35,7 @@ func (s *Shrunk) Text(path string) []byte {
 		how = "seed: " + strconv.FormatUint(s.Failure.Seed, 10)
 	}
 	repeat := safetext.Line(s.Repeat(path)) // A line break in the path would end the comment.
-	return fmt.Appendf(nil, "# check: %s\n# message: %s\n# %s\n# repeat: %s\n%s",
+	return fmt.Appendf(nil, "# check: %s\n# failure: %s\n# %s\n# repeat: %s\n%s",
 		oneLine(s.Failure.Check), oneLine(s.Failure.Message), how, repeat, scenario.Print(s.File))
 }
 
@@ -58,7 +58,7 @@ func Read(path string) (*scenario.File, Failure, error) {
 		switch key {
 		case "# check":
 			failure.Check = value
-		case "# message":
+		case "# failure", "# message": // Releases up to 0.20.0 wrote the second.
 			failure.Message = value
 		case "# schedule":
 			schedule, parseErr := explore.ParseSchedule(value)

@@ -26,11 +26,12 @@ type Failure struct {
 	Schedule explore.Schedule // the explored schedule that fails; nil for a run
 	Seed     uint64           // the seed of the failing run
 
-	symptom         string   // the [check.Result.Symptom] of a run
-	mayLackSymptoms bool     // true if symptom may be incomplete, as in a result that was read from JSON
-	impossibleSteps []string // the actions of the steps that the failing run could not carry out
-	unsettled       bool     // true if the failing run failed "settles", perhaps beside Check
-	delaysRequest   bool     // true if Schedule lets time pass while a request between running nodes waits
+	symptom         string           // the [check.Result.Symptom] of a run
+	mayLackSymptoms bool             // true if symptom may be incomplete, as in a result that was read from JSON
+	impossibleSteps []string         // the actions of the steps that the failing run could not carry out
+	untried         []result.Untried // what the failing run left untried
+	unsettled       bool             // true if the failing run failed "settles", perhaps beside Check
+	delaysRequest   bool             // true if Schedule lets time pass while a request between running nodes waits
 }
 
 // OfExpectation reports whether an expectation of the file failed, and not an invariant.
@@ -230,7 +231,7 @@ func failureOf(r *result.Result, want Failure) Failure {
 	c := failedCheck(r, want)
 	return Failure{
 		Check: c.Name, Message: c.Message, Seed: r.Seed, symptom: c.Symptom, impossibleSteps: impossibleSteps(r),
-		unsettled: failedCheck(r, Failure{Check: string(scenario.Settles)}) != nil,
+		untried: r.Untried, unsettled: failedCheck(r, Failure{Check: string(scenario.Settles)}) != nil,
 	}
 }
 
@@ -253,8 +254,8 @@ func failureOf(r *result.Result, want Failure) Failure {
 func Run(
 	ctx context.Context, f *scenario.File, failed *result.Result, campaign []*result.Result, run Runner,
 ) (*Shrunk, error) {
-	// Name the failure detection, because its default depends on a file's header comments. The candidates have no
-	// header, and the result gets one.
+	// Name the failure detection, because its default can depend on a [scenario.File.FormerHeader], which the
+	// candidates lack.
 	f = f.For(failed.Profile)
 	f.Cluster.FailureDetection = f.Filled().Cluster.FailureDetection
 
@@ -297,8 +298,21 @@ func Run(
 		}
 	}
 
-	s.File, err = s.File.Changed(func(g *scenario.File) { g.Seed = s.Failure.Seed })
+	s.File, err = s.File.Changed(func(g *scenario.File) {
+		g.Seed = s.Failure.Seed
+		allowUntried(g, s.Failure.untried)
+	})
 	return s, err
+}
+
+// allowUntried sets allow_no_effect on the steps of f that its failing run has left untried. Otherwise the file would
+// be inconclusive once the failure is fixed.
+func allowUntried(f *scenario.File, untried []result.Untried) {
+	for i := range f.Steps {
+		step := &f.Steps[i]
+		isThisStep := func(u result.Untried) bool { return u.Name == scenario.StepPath(step.ID(), i) }
+		step.AllowNoEffect = step.AllowNoEffect || slices.ContainsFunc(untried, isThisStep)
+	}
 }
 
 // A smaller file is first replayed with the failing schedule of the larger file. If it passes, other schedules are

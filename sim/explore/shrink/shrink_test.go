@@ -91,7 +91,7 @@ func TestARunShrinks(t *testing.T) {
 	require.NoError(t, err)
 	require.True(t, shrunk.Least)
 	require.Equal(t, `# check: expect alone.status == 200
-# message: expectation failed: alone.status is 429, expected 200
+# failure: expectation failed: alone.status is 429, expected 200
 # seed: 0
 # repeat: wlmsim run small.yaml --seed 0
 profile: "3.10"

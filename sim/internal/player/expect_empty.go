@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -21,28 +22,39 @@ type idleLoad struct {
 	why  string // as in "it sent no search"
 }
 
-// noteIfIdle records a load that had no chance to be throttled: it sent no search, all its searches failed, or they
-// all came before its group existed. A load with allow_no_effect is not recorded. Nor is one whose searches failed if
-// it has cancel_after, or if an expectation looks at those failures.
-func (l *Ledger) noteIfIdle(spec *scenario.Load, counts scenario.LoadAnswer, tooEarly bool) {
+// reachedThrottle reports whether some attempt of a load got as far as the throttle, even if it failed afterwards. s
+// has the load's outcomes.
+func (p *Player) reachedThrottle(load string, s result.Searches) bool {
+	// An attempt whose header names an unknown group gets 400 before it meets the throttle, and is counted for the
+	// default group. So for that group, and on nodes that report no events, only a server error is evidence.
+	hasServerErrors := s.ErrorCauses.Status500+s.ErrorCauses.Status503 > 0
+	mayHaveBegun := p.config.Record == nil || p.admissions.sawAttempt(load)
+	return p.admissions.metGroup(load) || (hasServerErrors && mayHaveBegun)
+}
+
+// noteIfIdle records a load that had no chance to be throttled: it sent no search, all its searches came before its
+// group existed, or they all failed before they reached the throttle. A load with allow_no_effect is not recorded.
+// Nor is one whose searches failed if it has cancel_after, or if an expectation looks at those failures.
+func (l *Ledger) noteIfIdle(spec *scenario.Load, counts scenario.LoadAnswer, tooEarly, reachedThrottle bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
 	all := l.expressionsLocked()
 	errorsAreRead := slices.ContainsFunc(fieldsOfErrors, func(field string) bool { return reads(all, "load."+spec.Name+"."+field) })
 	switch {
-	case spec.AllowNoEffect:
+	case spec.AllowNoEffect || l.script.file.AllowsNoEffect():
 	case counts.Sent == 0:
 		l.idleLoads = append(l.idleLoads, idleLoad{spec.Name, "it sent no search"})
 	case tooEarly:
 		l.idleLoads = append(l.idleLoads, idleLoad{spec.Name, "it sent all its searches before group " + spec.Group + " existed"})
-	case counts.StatusOther == counts.Sent && spec.CancelAfter == 0 && !errorsAreRead:
-		l.idleLoads = append(l.idleLoads, idleLoad{spec.Name, "all its searches failed"})
+	case counts.StatusOther == counts.Sent && !reachedThrottle && spec.CancelAfter == 0 && !errorsAreRead:
+		l.idleLoads = append(l.idleLoads, idleLoad{spec.Name, "all its searches failed before they reached the throttle"})
 	}
 }
 
 // unlessLoadIsIdle returns an expectation's check, made inconclusive if the expectation is met and reads the 429s
-// of an [idleLoad]. If only idle loads have sent searches, the nodes' total_throttled counts nothing but their 429s.
+// of an [idleLoad], other than in a sum with those of a load that could be throttled. If only idle loads have sent
+// searches, the nodes' total_throttled counts nothing but their 429s.
 func (p *Player) unlessLoadIsIdle(c check.Result, program *scenario.Program) check.Result {
 	hasOtherSearches := p.Tally.Counts().Sent > 0
 	p.Ledger.mu.Lock()
@@ -50,10 +62,17 @@ func (p *Player) unlessLoadIsIdle(c check.Result, program *scenario.Program) che
 	p.Ledger.mu.Unlock()
 	readsTotal := program.Reads("total_throttled") && !hasOtherSearches && len(idle) == len(p.loads)
 
+	isActive := func(name string) bool {
+		return !slices.ContainsFunc(idle, func(load idleLoad) bool { return load.name == name })
+	}
+
 	for _, load := range idle {
-		readsField := func(field string) bool { return program.Reads("load." + load.name + "." + field) }
+		readsField := func(field string) bool {
+			isInActiveSum := slices.ContainsFunc(program.SummedWith(load.name, field), isActive)
+			return program.Reads("load."+load.name+"."+field) && !isInActiveSum
+		}
 		if readsTotal || slices.ContainsFunc(fieldsOf429s, readsField) {
-			c = p.script.withoutPass(c, "this expectation checks nothing about the 429s of load "+load.name+", because "+load.why+
+			c = withoutPass(c, "this expectation checks nothing about the 429s of load "+load.name+", because "+load.why+
 				"; if that is intended, set allow_no_effect: true on the load")
 		}
 	}
@@ -61,10 +80,9 @@ func (p *Player) unlessLoadIsIdle(c check.Result, program *scenario.Program) che
 }
 
 // withoutPass returns the check of an expectation that could not have failed, for the reason why. If the expectation
-// is met, its check becomes inconclusive. A file that wlmsim has saved keeps its verdicts.
-func (s *Script) withoutPass(c check.Result, why string) check.Result {
-	isMet := c.Verdict == check.Passed || c.Verdict == check.ExpectedFailure
-	if isMet && !s.file.Saved() {
+// is met, its check becomes inconclusive.
+func withoutPass(c check.Result, why string) check.Result {
+	if c.Verdict == check.Passed || c.Verdict == check.ExpectedFailure {
 		c.Verdict, c.Message = check.Inconclusive, why
 	}
 	return c

@@ -142,6 +142,20 @@ func (a *admissions) end(load, id string) {
 	delete(a.open, id)
 }
 
+// sawAttempt reports whether a node has begun to coordinate an attempt of a load.
+func (a *admissions) sawAttempt(load string) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return len(a.met[load]) > 0
+}
+
+// metGroup reports whether a node has assigned an attempt of a load to a group other than the default group.
+func (a *admissions) metGroup(load string) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.ContainsFunc(a.met[load], func(m result.Met) bool { return m.Group != cluster.DefaultGroupID })
+}
+
 // reportGroups adds to the result which groups and limits applied to each load's searches, and which
 // nodes coordinated them. It also lists the groups that have a limit but received no search.
 func (p *Player) reportGroups(r *result.Result) {

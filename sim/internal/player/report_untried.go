@@ -8,43 +8,83 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// untried returns the file's steps that had no effect and lack allow_no_effect, followed by those of the run's checks
-// that are expectations which it has not checked. It returns nothing for a run that ended early, which might still
-// have tried them. Nor does it for a file that wlmsim has saved, whose steps are not a user's choice.
-func (p *Player) untried(checks []check.Result) (all []result.Untried) {
+// reportTried stores in r which of the file's steps the run has tried. It lists the other steps as untried, and then
+// the expectations among checks that the run has not checked. A run that ended early lists nothing as untried, since
+// it might still have tried it.
+func (p *Player) reportTried(r *result.Result, checks []check.Result) {
 	f := p.script.file
-	if p.cutShort || f.Saved() {
-		return nil
+	if f.AllowsNoEffect() {
+		return
 	}
 
 	drawn := p.script.mayCollide != nil
 	for i := range f.Steps {
 		a := &f.Steps[i].Action
-		step := scenario.StepPath(a.ID(), i)
-		if message := p.untriedMessage(a, step); message != "" {
-			all = append(all, result.Untried{Name: step, Line: p.lineOf(p.script.paths[a]), Message: message, Drawn: drawn})
+		if len(a.Names()) > 0 { // A step without an action has only expectations.
+			step := scenario.StepPath(a.ID(), i)
+			p.reportStep(r, a, result.Untried{Name: step, Message: p.untriedMessage(a, step), Drawn: drawn})
 		}
 	}
 	for _, c := range checks {
 		if c.Verdict == check.NotChecked {
-			all = append(all, result.Untried{Name: c.Name, Line: c.Line, Message: scenario.NeverChecked(c.Name, c.Message), Drawn: drawn})
+			message := scenario.NeverChecked(c.Name, c.Message)
+			r.Untried = append(r.Untried, result.Untried{Name: c.Name, Line: c.Line, Message: message, Drawn: drawn})
 		}
 	}
-	return all
+	if p.cutShort {
+		r.Untried = nil
+	}
 }
 
-// untriedMessage returns the [result.Untried.Message] of a step, or "" if the step counts as tried. step is its
+// ReportTriedActions stores in r which actions of an exploration have taken effect in some schedule, and lists the
+// others as untried.
+func (l *Ledger) ReportTriedActions(r *result.Result) {
+	f := l.script.file
+	if f.AllowsNoEffect() {
+		return
+	}
+	report := func(list string, actions []scenario.Action) {
+		for i := range actions {
+			if a := &actions[i]; len(a.Names()) > 0 {
+				l.reportStep(r, a, result.Untried{Name: fmt.Sprintf("%s.%d", list, i+1), Message: l.neverTookEffect(a)})
+			}
+		}
+	}
+	report("explore.before", f.Explore.Before)
+	for _, actor := range f.Explore.Actors {
+		report("explore.actors."+actor.Name, actor.Actions)
+	}
+}
+
+// reportStep adds a step to r.Tried if u has no message. Otherwise it adds u to r.Untried, unless the step has
+// allow_no_effect.
+func (l *Ledger) reportStep(r *result.Result, a *scenario.Action, u result.Untried) {
+	switch {
+	case u.Message == "":
+		r.Tried = append(r.Tried, u.Name)
+	case !a.AllowNoEffect:
+		u.Line = l.lineOf(l.script.paths[a])
+		r.Untried = append(r.Untried, u)
+	}
+}
+
+// untriedMessage returns the [result.Untried.Message] of a run's step, or "" if the step counts as tried. step is its
 // [scenario.StepPath].
 func (p *Player) untriedMessage(a *scenario.Action, step string) string {
-	switch {
-	case a.AllowNoEffect || len(a.Names()) == 0: // A step without an action has only expectations.
-	case p.script.mayCollide[a]:
-		if note, _ := p.collisionNote(a, step); note.Subject == scenario.NoEffectSubject(step) {
-			return scenario.NeverEffective(note.Message)
-		}
-	case p.EffectOf(a).didNothing():
-		// The step's warning gives the reason.
-		return fmt.Sprintf("%s never took effect, so it was not tested", a)
+	if !p.script.mayCollide[a] {
+		return p.neverTookEffect(a)
+	}
+	if note, _ := p.collisionNote(a, step); note.Subject == scenario.NoEffectSubject(step) {
+		return scenario.NeverEffective(note.Message)
 	}
 	return ""
+}
+
+// neverTookEffect returns the message for a step that certainly had no effect, or else "". The step's warning gives
+// the reason.
+func (l *Ledger) neverTookEffect(a *scenario.Action) string {
+	if !l.EffectOf(a).didNothing() {
+		return ""
+	}
+	return fmt.Sprintf("%s never took effect, so it was not tested", a)
 }

@@ -26,7 +26,7 @@ func forEachCase(t *testing.T, dir string, test func(t *testing.T, f *scenario.F
 		f, err := scenario.Read(path)
 		require.NoError(t, err)
 		t.Run(filepath.Base(path), func(t *testing.T) { test(t, f) })
-		if f.Cluster.FailureDetection == "" && !f.Saved() {
+		if f.Cluster.FailureDetection == "" && !f.AllowsNoEffect() {
 			fast, err := scenario.Read(path, "cluster.failure_detection=fast")
 			require.NoError(t, err)
 			t.Run(filepath.Base(path)+", fast", func(t *testing.T) { test(t, fast) })

@@ -18,10 +18,13 @@ import (
 // lastWithFastDefault is release 0.19.0, the last one whose default failure detection was fast.
 const lastWithFastDefault = "5ebf52ac"
 
-// restoreSaved returns a copy of the files that release 0.19.0 has saved, each in its own way.
-func restoreSaved(t *testing.T) string {
+// lastWithMarkingComments is release 0.20.0, the last one whose saved files were marked by their header comments.
+const lastWithMarkingComments = "cc045de5"
+
+// restoreSaved returns a copy of the files that a release has saved, each in its own way.
+func restoreSaved(t *testing.T, release string) string {
 	dir := t.TempDir()
-	require.NoError(t, os.CopyFS(dir, os.DirFS(filepath.Join(storedData(t, lastWithFastDefault), "saved"))))
+	require.NoError(t, os.CopyFS(dir, os.DirFS(filepath.Join(storedData(t, release), "saved"))))
 	return dir
 }
 
@@ -37,7 +40,7 @@ func runIn(t *testing.T, dir string, args ...string) (int, string) {
 
 func TestSavedFilesKeepTheirVerdicts(t *testing.T) {
 	testenv.Slow(t)
-	dir := restoreSaved(t)
+	dir := restoreSaved(t, lastWithFastDefault)
 	schedule := readLines(t, dir, "schedule.txt")[0]
 	migrated := wlmsim(t, "migrate", filepath.Join(dir, "shrunk.yaml"))
 	require.NoError(t, writeFile(filepath.Join(dir, "migrated.yaml"), migrated))
@@ -65,6 +68,30 @@ func TestSavedFilesKeepTheirVerdicts(t *testing.T) {
 			code, out := runIn(t, dir, row.args...)
 			require.Equal(t, row.code, code, out)
 			require.Regexp(t, row.want, out)
+		})
+	}
+}
+
+func TestSavedFilesWithAnIdleStepKeepTheirVerdicts(t *testing.T) {
+	testenv.Slow(t)
+	dir := restoreSaved(t, lastWithMarkingComments)
+	for _, row := range []struct {
+		name string
+		args []string
+		code int
+	}{
+		{"a recording", []string{"run", "recording.yaml"}, 0},
+		{"a recording with a user's empty check", []string{"run", "recording.yaml", "--set=expect=[s1 != 4290]"}, 3},
+		{"a shrunk file", []string{"run", "shrunk.yaml"}, 1},
+		{"a shrunk file whose failure is fixed", []string{"run", "shrunk.yaml", "--set=groups.g.node_limit=1"}, 0},
+		{"one shard", []string{"merge", "--partial", "shard-0.json"}, 0},
+		{"all shards", []string{"merge", "shard-0.json", "shard-1.json"}, 3},
+		{"their merge beside a shard", []string{"merge", "shard-0.json", "merged.json"}, 3},
+		{"their merge beside a run that tries the step", []string{"merge", "merged.json", "acts.json"}, 0},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			code, out := runIn(t, dir, row.args...)
+			require.Equal(t, row.code, code, out)
 		})
 	}
 }
@@ -108,7 +135,7 @@ func (l *failureLog) Errorf(format string, args ...any) { fmt.Fprintf(&l.text, f
 
 func TestSavedFailFileIsExploredFirst(t *testing.T) {
 	test := &failureLog{TB: t}
-	simtest.Explore(test, simtest.Exploration{Failures: restoreSaved(t), Scenario: `
+	simtest.Explore(test, simtest.Exploration{Failures: restoreSaved(t, lastWithFastDefault), Scenario: `
 switches: {acquire: rollback}
 groups: {g: {node_limit: 1}}
 explore:

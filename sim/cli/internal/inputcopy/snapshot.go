@@ -10,6 +10,8 @@ import (
 	"os"
 	"slices"
 	"sync"
+
+	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // Snapshot is a scenario file and its traces, as a command first read them.
@@ -23,8 +25,9 @@ type Snapshot struct {
 // contents is the part of a snapshot that a worker gets from its parent. It has byte slices instead of strings,
 // because JSON would alter a string that is not valid UTF-8.
 type contents struct {
-	Text   []byte // nil until the scenario has been read
-	Traces []trace
+	Text       []byte // nil until the scenario has been read
+	TextDigest []byte // the [scenario.Digest] of Text, or nil until it is needed
+	Traces     []trace
 }
 
 type trace struct{ Path, Digest []byte }
@@ -56,13 +59,16 @@ func (s *Snapshot) Text() []byte {
 	return s.contents.Text
 }
 
-// Digest identifies the text of the scenario file, and the contents of the traces that have been read to their
-// ends. Files with the same contents in another directory have the same digest.
+// Digest identifies the scenario file apart from its comments, and the contents of the traces that have been read
+// to their ends. Files with the same contents in another directory have the same digest.
 func (s *Snapshot) Digest() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	all := sha256.New()
-	all.Write(s.contents.Text)
+	if s.TextDigest == nil {
+		s.TextDigest = scenario.Digest(s.contents.Text)
+	}
+	all.Write(s.TextDigest)
 	for _, t := range s.Traces {
 		all.Write(t.Digest)
 	}
@@ -119,7 +125,7 @@ func (r *textReader) Read(p []byte) (int, error) {
 
 func (r *textReader) Close() error {
 	r.snapshot.mu.Lock()
-	r.snapshot.contents.Text = r.text
+	r.snapshot.contents.Text, r.snapshot.TextDigest = r.text, nil
 	r.snapshot.mu.Unlock()
 	return r.file.Close()
 }

@@ -12,7 +12,7 @@ import (
 // Gaps returns messages about the shards that are missing or stopped early. Shards with the same
 // scenario contents and flags form a campaign, and each campaign is checked separately.
 func Gaps(all []report.Shard) (gaps []string) {
-	campaigns := groupBy(all, func(s report.Shard) string { return s.Inputs })
+	campaigns := campaignsOf(all)
 	namesakes := map[string]int{}
 	for _, campaign := range campaigns {
 		namesakes[campaign[0].Command]++
@@ -28,6 +28,11 @@ func Gaps(all []report.Shard) (gaps []string) {
 		}
 	}
 	return gaps
+}
+
+// campaignsOf groups the shards that have the same scenario contents and flags.
+func campaignsOf(all []report.Shard) [][]report.Shard {
+	return groupBy(all, func(s report.Shard) string { return s.Inputs })
 }
 
 // shardID identifies a shard by the two numbers in --shard INDEX/COUNT.

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/cli/internal/untried"
 	"github.com/wlmsim/wlmsim/sim/internal/report"
 	"github.com/wlmsim/wlmsim/sim/internal/report/replaycmd"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -21,14 +22,15 @@ type File struct {
 	report.Document
 }
 
-// Merge combines result files into one sorted document. It prints a note about duplicate runs, and
-// for each file that does not say which shard it covers. It returns an error if two files disagree on
-// a finished run's verdict, or if a file contains fewer results than it claims.
+// Merge combines result files into one sorted document, whose runs have the verdicts of [untried.Judge]. It prints a
+// note about duplicate runs, and for each file that does not say which shard it covers. It returns an error if two
+// files disagree on a finished run's verdict or scenario, or if a file contains fewer results than it claims.
 func Merge(files []File, notes io.Writer) (merged report.Document, err error) {
 	var truncated []error
 	var notRun []Planned
 	for _, file := range files {
-		// The error, about conflicting verdicts, is ignored here. The call for all files below reports
+		nameCampaign(file.Document)
+		// The error, about conflicting runs, is ignored here. The call for all files below reports
 		// it.
 		distinct, _ := distinctResults([]File{file}, io.Discard)
 		if want := fewestResults(file.Document); len(distinct) < want {
@@ -60,6 +62,7 @@ func Merge(files []File, notes io.Writer) (merged report.Document, err error) {
 	slices.SortFunc(merged.Results, compareResults)
 	slices.SortFunc(notRun, comparePlanned)
 	merged.NotRun, merged.NotRunRepeat = WithoutResult(notRun, merged.Results)
+	merged.Results = untried.Judge(merged.Results, awaitsRuns(merged))
 	return merged, errors.Join(append(truncated, err)...)
 }
 
@@ -90,15 +93,9 @@ func isExploration(r *result.Result) bool {
 	return strings.HasPrefix(r.Repeat, result.Command("explore"))
 }
 
-// attempt is one result of a run, with the file that contains it. A run that was retried has several attempts.
-type attempt struct {
-	*result.Result
-	file *File
-}
-
 // distinctResults returns one result for each run.
 func distinctResults(files []File, notes io.Writer) (distinct []*result.Result, err error) {
-	var conflicts []error
+	var conflicts []string
 	// The key is the command line that replays the run, which identifies it.
 	finished, stopped := map[string][]attempt{}, map[string][]attempt{}
 	var commands []string
@@ -117,16 +114,23 @@ func distinctResults(files []File, notes io.Writer) (distinct []*result.Result, 
 			if earlier == nil && stopped[command] == nil {
 				commands = append(commands, command)
 			}
+			this := attempt{r, file}
 			if r.Incomplete {
-				stopped[command] = append(stopped[command], attempt{r, file})
+				stopped[command] = append(stopped[command], this)
 				continue
 			}
-			finished[command] = append(earlier, attempt{r, file})
+			finished[command] = append(earlier, this)
 
-			switch {
+			switch outdated := slices.IndexFunc(earlier, this.ranOtherVersion); {
 			case earlier == nil:
-			case earlier[0].Verdict != r.Verdict:
-				conflicts = append(conflicts, fmt.Errorf("%s says %s and %s says %s: %s",
+			case outdated >= 0:
+				conflict := fmt.Sprintf("%s and %s ran different versions of %s: leave out the older results",
+					earlier[outdated].file.Path, file.Path, r.File)
+				if !slices.Contains(conflicts, conflict) {
+					conflicts = append(conflicts, conflict)
+				}
+			case untried.OwnVerdict(earlier[0].Result) != untried.OwnVerdict(r):
+				conflicts = append(conflicts, fmt.Sprintf("%s says %s and %s says %s: %s",
 					earlier[0].file.Path, earlier[0].Verdict, file.Path, r.Verdict, r.Repeat))
 			case len(file.Shards) > 0 && isExploration(r):
 				// This duplicate is expected and needs no note: explorations are not split by seed, so
@@ -147,7 +151,10 @@ func distinctResults(files []File, notes io.Writer) (distinct []*result.Result, 
 	for _, command := range commands {
 		distinct = append(distinct, chooseAttempt(finished[command], stopped[command]))
 	}
-	return distinct, errors.Join(conflicts...)
+	if conflicts != nil {
+		return distinct, errors.New(strings.Join(conflicts, "\n"))
+	}
+	return distinct, nil
 }
 
 // withoutRespelledDuplicates removes duplicates between releases. Release 0.6.0 spelled the replay command

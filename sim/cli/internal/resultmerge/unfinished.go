@@ -7,10 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/internal/report"
-	"github.com/wlmsim/wlmsim/sim/internal/report/triage"
-	"github.com/wlmsim/wlmsim/sim/result"
 )
 
 // maxListed is the largest number of runs that the messages about unfinished or duplicate runs name. Further runs
@@ -66,34 +63,4 @@ func AddTruncated(merged *report.Document, paths []string, whole []File) {
 			merged.NotRun = append(merged.NotRun, runsIn(file))
 		}
 	}
-}
-
-// chooseAttempt returns the result that stands for all attempts at one run.
-//
-// A failed attempt is always preferred, since a failure need not repeat in a live run, or in a build that is not
-// deterministic. Otherwise a finished attempt replaces a stopped one, as its retry. An attempt with other inputs,
-// as from before an edit of the scenario, does not count as a retry.
-func chooseAttempt(finished, stopped []attempt) *result.Result {
-	slices.SortStableFunc(stopped, func(a, b attempt) int { return cmp.Compare(b.SimulatedSeconds, a.SimulatedSeconds) })
-	failed := slices.DeleteFunc(slices.Concat(finished, stopped), func(a attempt) bool { return a.Verdict != check.Failed })
-	if len(failed) > 0 {
-		// Prefer a whole exploration to one that --stop-at-first has ended, since it may have further failures.
-		whole := slices.IndexFunc(failed, func(a attempt) bool { return !triage.IsUnfinished(a.Result) })
-		return failed[max(0, whole)].Result
-	}
-	for _, s := range stopped {
-		if !slices.ContainsFunc(finished, s.mayShareInputs) {
-			return s.Result
-		}
-	}
-	return finished[0].Result
-}
-
-// mayShareInputs reports whether two attempts may have run with the same scenario contents and flags. Only files
-// that describe their shards record those inputs, so the answer is true if either file has no shards.
-func (a attempt) mayShareInputs(b attempt) bool {
-	inB := func(s report.Shard) bool {
-		return slices.ContainsFunc(b.file.Shards, func(other report.Shard) bool { return other.Inputs == s.Inputs })
-	}
-	return len(a.file.Shards) == 0 || len(b.file.Shards) == 0 || slices.ContainsFunc(a.file.Shards, inB)
 }

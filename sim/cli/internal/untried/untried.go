@@ -1,92 +1,76 @@
 package untried
 
 import (
-	"path"
 	"slices"
 
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// MayChange reports whether [Judge] can change a result, so that its verdict is not final before then.
-func MayChange(r *result.Result) bool { return r.Verdict == check.Passed && len(r.Untried) > 0 }
-
-// Judge makes each passed run inconclusive if it has a step or an expectation that no run of its file has tried. The
-// results must be all those of a command. Judge returns the runs that it has changed.
-func Judge(results []*result.Result) (changed []*result.Result) {
-	files := map[string]*file{}
-	for _, r := range results {
-		// Clean the path, because the results of merged shards can spell the same file differently.
-		name := path.Clean(r.File)
-		if files[name] == nil {
-			files[name] = &file{neverTried: map[subject]bool{}}
-		}
-		if r.Exploration == nil {
-			files[name].runs = append(files[name].runs, r)
-		}
-	}
-
-	for _, r := range results {
+// Judge returns the results with their verdicts among these runs, in the same order. A run that has passed its own
+// checks is inconclusive if it has a step or an expectation that no run of its file has tried. Judge modifies no
+// result. It returns a copy of each one that [MayChange].
+//
+// awaitsRuns reports whether the command that made a result has further runs of its file, which are not among the
+// results. One of those may still try what the result has not, so the result keeps its pass.
+func Judge(results []*result.Result, awaitsRuns func(*result.Result) bool) []*result.Result {
+	files := filesOf(results)
+	judged := slices.Clone(results)
+	for i, r := range results {
 		if !MayChange(r) {
 			continue
 		}
+		f := files[keyOf(r)]
+		isComplete := !f.hasStoppedRun && !awaitsRuns(r)
+
+		checks := ownChecks(r)
 		for _, u := range r.Untried {
-			if files[path.Clean(r.File)].neverTries(u) {
-				r.Add(result.Check{Result: u.Check()})
+			// If the seed draws the file's times or nodes, one seed shows nothing, since faults may collide by chance.
+			hadItsChance := isComplete && (f.hasSeveralSeeds || !u.Drawn)
+			// A stored check is a fact too: it shows that the file has had that chance, among runs that may be
+			// absent now.
+			if (hadItsChance || isWithheldFor(r, u)) && !f.hasTried(subjectOf(r, u)) {
+				checks = append(checks, result.Check{Result: u.Check()})
 			}
 		}
-		if r.Verdict != check.Passed {
-			changed = append(changed, r)
-		}
+		judged[i] = withChecks(r, checks)
 	}
-	return changed
+	return judged
 }
 
-// Reopen takes back what [Judge] has added to the results, so that they can be judged together with further runs.
-func Reopen(results []*result.Result) {
-	for _, r := range results {
-		wasAdded := func(c result.Check) bool {
-			return slices.ContainsFunc(r.Untried, func(u result.Untried) bool { return c.Result == u.Check() })
-		}
-		if slices.ContainsFunc(r.Checks, wasAdded) {
-			own := slices.DeleteFunc(r.Checks, wasAdded)
-			r.Checks, r.Verdict = nil, check.Passed
-			r.Add(own...)
-		}
+// Complete is the argument of [Judge] for the results of a command that has made all its runs.
+func Complete(*result.Result) bool { return false }
+
+// MayChange reports whether the verdict of a result depends on other runs.
+func MayChange(r *result.Result) bool { return len(r.Untried) > 0 && OwnVerdict(r) == check.Passed }
+
+// OwnVerdict returns the verdict of a run's own checks, which no other run can change.
+func OwnVerdict(r *result.Result) check.Verdict {
+	if !slices.ContainsFunc(r.Untried, func(u result.Untried) bool { return isWithheldFor(r, u) }) {
+		return r.Verdict
 	}
+	return withChecks(r, ownChecks(r)).Verdict
 }
 
-// subject identifies a step or an expectation in all runs of a file.
-type subject struct {
-	name string
-	line int
+// ownChecks returns a new slice with the checks that the run itself has made.
+func ownChecks(r *result.Result) []result.Check {
+	return slices.DeleteFunc(slices.Clone(r.Checks), func(c result.Check) bool {
+		return slices.ContainsFunc(r.Untried, func(u result.Untried) bool { return c.Result == u.Check() })
+	})
 }
 
-// file has the runs of one scenario file, under all seeds, profiles and --set values.
-type file struct {
-	runs       []*result.Result
-	neverTried map[subject]bool // the answers of neverTries so far
+// isWithheldFor reports whether r has been judged before, among runs of which none had tried u.
+func isWithheldFor(r *result.Result, u result.Untried) bool {
+	return slices.ContainsFunc(r.Checks, func(c result.Check) bool { return c.Result == u.Check() })
 }
 
-// neverTries reports whether the runs show that u is never tried. If the seed draws the file's times or nodes, one
-// seed does not show that, since its faults may collide by chance.
-func (f *file) neverTries(u result.Untried) bool {
-	s := subject{u.Name, u.Line}
-	never, known := f.neverTried[s]
-	if !known {
-		hasOtherSeed := slices.ContainsFunc(f.runs, func(r *result.Result) bool { return r.Seed != f.runs[0].Seed })
-		wasTried := slices.ContainsFunc(f.runs, func(r *result.Result) bool { return mayHaveTried(r, u) })
-		never = !wasTried && (hasOtherSeed || !u.Drawn)
-		f.neverTried[s] = never
+// withChecks returns a copy of r that has the given checks, and the verdict and summary that follow from them.
+func withChecks(r *result.Result, checks []result.Check) *result.Result {
+	c := *r
+	if r.Exploration != nil {
+		c.Exploration = new(*r.Exploration)
 	}
-	return never
-}
-
-func mayHaveTried(r *result.Result, u result.Untried) bool {
-	if slices.ContainsFunc(r.Untried, func(own result.Untried) bool { return own.Name == u.Name && own.Line == u.Line }) {
-		return false
-	}
-	// Every run of a file has all its steps, but a profile can have expectations of its own.
-	isStep := u.Check().EffectiveKind() == ""
-	return isStep || slices.ContainsFunc(r.Checks, func(c result.Check) bool { return c.Name == u.Name && c.Line == u.Line })
+	c.Checks, c.Verdict = nil, check.Passed
+	c.Add(checks...)
+	return &c
 }
