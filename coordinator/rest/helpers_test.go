@@ -141,6 +141,8 @@ func (f *fakeCluster) Status() rest.Status {
 	}
 }
 
+func (f *fakeCluster) PingLeader(context.Context) error { return nil }
+
 func (f *fakeCluster) Refresh(context.Context) {}
 
 func (f *fakeCluster) NodeStats(_ context.Context, nodes, groups []string) (answers []rest.NodeStats, failures []rest.NodeFailure) {

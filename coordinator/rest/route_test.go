@@ -231,6 +231,33 @@ func TestHealthWaitsForAStatusOrANumberOfNodes(t *testing.T) {
 	})
 }
 
+func TestHealthCountsANodeOnlyOnceAnIndexCanUseIt(t *testing.T) {
+	joined := cluster.Node{Name: "d1", ID: "d1-id-0000000000000000", Roles: []cluster.Role{cluster.Data}}
+	for name, before := range map[string]cluster.Command{
+		"new node":         &cluster.RemoveNode{Name: "d1"},
+		"node of new role": &cluster.PutNode{Node: cluster.Node{Name: "d1", ID: joined.ID, Roles: []cluster.Role{cluster.Manager}}},
+	} {
+		for _, query := range []string{"wait_for_nodes=2", "wait_for_nodes=ge(2)&local=true"} {
+			t.Run(name+", "+query, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					w := newWorld(t)
+					w.cluster.apply(t, before)
+					require.Contains(t, w.do(http.MethodGet, "/_cluster/health", "").Body.String(), `"number_of_nodes":1,`)
+					began := time.Now()
+					time.AfterFunc(3*time.Second, func() {
+						_, _ = w.cluster.Propose(t.Context(), &cluster.PutNode{Node: joined}) // An error shows as a 408.
+					})
+
+					r := w.doConcurrently(http.MethodGet, "/_cluster/health?"+query, "")
+
+					require.Equal(t, http.StatusOK, r.Code, r.Body)
+					require.InDelta(t, 3*time.Second, time.Since(began), float64(100*time.Millisecond))
+				})
+			})
+		}
+	}
+}
+
 func TestHealthWaitsForAClusterManager(t *testing.T) {
 	const never = time.Hour
 	for _, row := range []struct {
