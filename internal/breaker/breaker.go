@@ -17,10 +17,13 @@ const Small = 64 << 10
 // maxComputing is how many requests can be in [Breaker.Compute].
 const maxComputing = 8
 
-// Breaker is a memory budget.
+// Breaker is a node's access to the budgets of its process, for memory and for connections.
 type Breaker struct {
-	limit     int64
-	used      atomic.Int64
+	limit int64
+	used  *atomic.Int64 // by all nodes
+	// assured is how much this node may reserve even if the others have used up the limit; see [Breaker.Share].
+	assured   int64
+	own       atomic.Int64 // by this node
 	computing chan struct{}
 
 	connections *connections
@@ -28,12 +31,35 @@ type Breaker struct {
 
 // New returns a breaker with a limit in bytes. HTTP headers have a separate budget of half that size.
 func New(limit int64) *Breaker {
-	all := &connections{headers: &Breaker{limit: limit / 2}, limit: maxConnections, open: map[*conn]bool{}}
-	return &Breaker{limit: limit, computing: make(chan struct{}, maxComputing), connections: all}
+	all := &connections{
+		pool:    &connectionPool{limit: maxConnections, open: map[*conn]bool{}},
+		headers: &Breaker{limit: limit / 2, used: new(atomic.Int64)},
+	}
+	return &Breaker{limit: limit, used: new(atomic.Int64), computing: make(chan struct{}, maxComputing), connections: all}
 }
 
-// Used returns the sum of all reservations.
+// Share returns the breaker for one of the n nodes of a process. The nodes share the limits of b, so any one of them
+// can use those up. A fault makes that likely, because the requests that wait for it keep their connections and their
+// memory. So each node is also assured of half an equal share, which it gets even beyond the limits. The process
+// therefore stays below one and a half times each limit.
+func (b *Breaker) Share(n int) *Breaker {
+	share := b.shareMemory(n)
+	pool := b.connections.pool
+	share.connections = &connections{pool: pool, assured: pool.limit / (2 * n), headers: b.connections.headers.shareMemory(n)}
+	return share
+}
+
+func (b *Breaker) shareMemory(n int) *Breaker {
+	return &Breaker{limit: b.limit, used: b.used, assured: b.limit / int64(2*n), computing: b.computing}
+}
+
+// Used returns the sum of all nodes' reservations.
 func (b *Breaker) Used() int64 { return b.used.Load() }
+
+func (b *Breaker) add(bytes int64) {
+	b.own.Add(bytes)
+	b.used.Add(bytes)
+}
 
 // Compute calls work, after waiting until fewer than maxComputing other calls are running. If ctx ends during that
 // wait, it returns the error of ctx. It is for CPU-bound work that needs much memory for a short time. Running all
@@ -79,9 +105,11 @@ func (a *Account) Reserve(label string, bytes int) error {
 	if own > Small {
 		limit -= limit / 16
 	}
+	isAssured := a.Breaker.own.Add(n) <= a.Breaker.assured
 	for {
 		used := a.Breaker.used.Load()
-		if used+n > limit {
+		if used+n > limit && !isAssured {
+			a.Breaker.own.Add(-n)
 			return &Error{Label: label, Wanted: used + n, Limit: limit, Permanent: own > limit}
 		}
 		if a.Breaker.used.CompareAndSwap(used, used+n) {
@@ -94,12 +122,12 @@ func (a *Account) Reserve(label string, bytes int) error {
 // Release returns reserved bytes.
 func (a *Account) Release(bytes int) {
 	a.held.Add(-int64(bytes))
-	a.Breaker.used.Add(-int64(bytes))
+	a.Breaker.add(-int64(bytes))
 }
 
 // Settle sets the account's total to the given number of bytes. It is for memory that is already allocated, so it
 // succeeds even if that exceeds the limit.
-func (a *Account) Settle(bytes int) { a.Breaker.used.Add(int64(bytes) - a.held.Swap(int64(bytes))) }
+func (a *Account) Settle(bytes int) { a.Breaker.add(int64(bytes) - a.held.Swap(int64(bytes))) }
 
 // ReleaseAll empties the account.
 func (a *Account) ReleaseAll() { a.Settle(0) }

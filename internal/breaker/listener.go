@@ -19,41 +19,62 @@ const (
 	headerLineBytes = 128     // A parsed header takes this much memory besides its text.
 )
 
-// connections tracks the open connections of all listeners of a breaker.
-type connections struct {
-	// headers is separate from the budget of requests, so that a request can still be read and get its 429
-	// when that budget is used up.
-	headers *Breaker
-	limit   int
+// connectionPool has the open connections of all nodes of a process.
+type connectionPool struct {
+	limit int
 
 	mu   sync.Mutex
 	open map[*conn]bool
 }
 
+// connections is one node's part of a pool.
+type connections struct {
+	pool *connectionPool
+	// headers is separate from the budget of requests, so that a request can still be read and get its 429
+	// when that budget is used up.
+	headers *Breaker
+	assured int // Other nodes cannot take away this many connections; see [Breaker.Share].
+	count   int // The pool's mutex guards count.
+}
+
 // add registers a new connection, and returns nil if there is room for it. At the limit, it returns a connection
 // that the caller must close. It prefers one without a request in flight, so that idle clients cannot lock out
 // others. If there is none, it returns the new connection.
-func (all *connections) add(c *conn) (excess *conn) {
-	all.mu.Lock()
-	defer all.mu.Unlock()
-	if len(all.open) < all.limit {
-		all.open[c] = true
-		return nil
-	}
-	for other := range all.open {
-		if !other.inHandler.Load() {
-			delete(all.open, other)
-			all.open[c] = true
-			return other
+func (p *connectionPool) add(c *conn) (excess *conn) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.open) >= p.limit && c.node.count >= c.node.assured {
+		if excess = p.idleLocked(c.node); excess == nil {
+			return c
 		}
+		p.removeLocked(excess)
 	}
-	return c
+	p.open[c] = true
+	c.node.count++
+	return excess
 }
 
-func (all *connections) remove(c *conn) {
-	all.mu.Lock()
-	defer all.mu.Unlock()
-	delete(all.open, c)
+// idleLocked returns a connection that may be closed to make room for one of a node, or nil.
+func (p *connectionPool) idleLocked(node *connections) *conn {
+	for c := range p.open {
+		if !c.inHandler.Load() && (c.node == node || c.node.count > c.node.assured) {
+			return c
+		}
+	}
+	return nil
+}
+
+func (p *connectionPool) remove(c *conn) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.removeLocked(c)
+}
+
+func (p *connectionPool) removeLocked(c *conn) {
+	if p.open[c] {
+		delete(p.open, c)
+		c.node.count--
+	}
 }
 
 // Listener wraps l to limit the memory that a server uses before any handler runs. It limits the number of
@@ -63,7 +84,7 @@ func (b *Breaker) Listener(l net.Listener) net.Listener { return listener{l, b.c
 
 type listener struct {
 	net.Listener
-	all *connections
+	node *connections
 }
 
 func (l listener) Accept() (net.Conn, error) {
@@ -72,8 +93,8 @@ func (l listener) Accept() (net.Conn, error) {
 		if err != nil {
 			return nil, err
 		}
-		c := &conn{Conn: accepted, all: l.all, headers: Account{Breaker: l.all.headers}}
-		excess := l.all.add(c)
+		c := &conn{Conn: accepted, node: l.node, headers: Account{Breaker: l.node.headers}}
+		excess := l.node.pool.add(c)
 		if excess != nil {
 			_ = excess.Close() // It may be closed already.
 		}
@@ -85,7 +106,7 @@ func (l listener) Accept() (net.Conn, error) {
 
 type conn struct {
 	net.Conn
-	all         *connections
+	node        *connections
 	headers     Account
 	inHandler   atomic.Bool
 	headerBytes atomic.Int64
@@ -108,7 +129,7 @@ func (c *conn) Read(p []byte) (int, error) {
 }
 
 func (c *conn) Close() error {
-	c.all.remove(c)
+	c.node.pool.remove(c)
 	return c.Conn.Close()
 }
 

@@ -27,8 +27,8 @@ func holdingServer(t *testing.T, b *Breaker) (dial func() net.Conn) {
 	server.Start()
 	t.Cleanup(func() {
 		server.Close()
-		require.Empty(t, b.connections.open)
-		require.Zero(t, b.connections.headers.Used())
+		require.Zero(t, b.connections.count)
+		require.Zero(t, b.connections.headers.own.Load())
 	})
 	return func() net.Conn {
 		c, err := net.Dial("tcp", server.Listener.Addr().String())
@@ -49,7 +49,7 @@ func served(t *testing.T, c net.Conn, headers, body string) bool {
 
 func TestConnectionLimitClosesSilentConnectionsFirst(t *testing.T) {
 	b := New(1 << 20)
-	b.connections.limit = 2
+	b.connections.pool.limit = 2
 	dial := holdingServer(t, b)
 	silent := dial()
 	require.True(t, served(t, dial(), "", ""))
@@ -67,4 +67,48 @@ func TestListenerCountsHeadersButNotBodies(t *testing.T) {
 	require.True(t, served(t, dial(), many, ""))
 	require.False(t, served(t, dial(), many, ""), "the headers of requests in flight add up")
 	require.True(t, served(t, dial(), "", ""))
+}
+
+func TestStuckNodeLeavesTheOthersTheirConnections(t *testing.T) {
+	b := New(1 << 20)
+	b.connections.pool.limit = 8
+	stuck, healthy := holdingServer(t, b.Share(2)), holdingServer(t, b.Share(2))
+	for range 8 {
+		require.True(t, served(t, stuck(), "", ""))
+	}
+
+	idle := healthy()
+	require.True(t, served(t, healthy(), "", "")) // The server has accepted idle by now.
+	require.False(t, served(t, stuck(), "", ""), "the stuck node must not take the place of another's idle connection")
+	require.True(t, served(t, idle, "", ""))
+	require.False(t, served(t, healthy(), "", ""), "the total stays bounded")
+}
+
+func TestStuckNodeLeavesTheOthersTheirMemory(t *testing.T) {
+	for name, budget := range map[string]func(*Breaker) *Breaker{
+		"requests": func(b *Breaker) *Breaker { return b },
+		"headers":  func(b *Breaker) *Breaker { return b.connections.headers },
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := New(1 << 20)
+			fill := func(node *Breaker) (accounts []*Account) {
+				for {
+					a := &Account{Breaker: node}
+					if a.Reserve("search", 1<<10) != nil {
+						return accounts
+					}
+					accounts = append(accounts, a)
+				}
+			}
+			stuck, healthy, kib := budget(b.Share(2)), budget(b.Share(2)), int(budget(b).limit>>10)
+			require.Len(t, fill(stuck), kib)
+			for range 2 {
+				accounts := fill(healthy)
+				require.Len(t, accounts, kib/4)
+				for _, a := range accounts {
+					a.ReleaseAll()
+				}
+			}
+		})
+	}
 }

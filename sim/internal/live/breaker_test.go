@@ -39,3 +39,24 @@ func TestKeptConnectionsLeaveNothingInTheBreaker(t *testing.T) {
 		require.Equal(t, http.StatusOK, search(100_000))
 	}
 }
+
+func TestNodeThatUsesUpTheBreakerLeavesTheOthersServing(t *testing.T) {
+	switches, err := wlm.Profile(wlm.Profile310)
+	require.NoError(t, err)
+	o := live.Options{Nodes: 1, Coordinators: 1, HTTP: "127.0.0.1:0", Node: live.NodeOptions{Switches: switches}}
+	o.Node.REST.Breaker = breaker.New(2 << 20)
+	c, err := live.Up(t.Context(), o)
+	require.NoError(t, err)
+	defer func() { require.NoError(t, c.Close()) }()
+
+	// This stands for the searches that wait behind a fault on a third node.
+	stuck := breaker.Account{Breaker: o.Node.REST.Breaker}
+	stuck.Settle(2 << 20)
+	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	for _, m := range c.Members {
+		response, err := client.Post("http://"+m.Addresses().HTTP+"/_search", "application/json", strings.NewReader("{}"))
+		require.NoError(t, err)
+		require.NoError(t, response.Body.Close())
+		require.Equal(t, http.StatusOK, response.StatusCode)
+	}
+}

@@ -134,7 +134,7 @@ type Cluster struct {
 
 // Up starts a cluster and waits until every node is ready. If it fails, it stops all nodes again.
 // In each node's options, Up sets Name, Roles, HTTP, DataDir, Join and NewCluster. For nodes in
-// this process, it also sets REST.Documents, and REST.Breaker if that is nil.
+// this process, it also sets REST.Documents, and gives each a share of REST.Breaker, or of a new one if that is nil.
 func Up(ctx context.Context, o Options) (*Cluster, error) {
 	places, err := o.resolve(ctx)
 	if err != nil {
@@ -325,6 +325,9 @@ func (c *Cluster) startMembers(ctx context.Context, o Options, newCluster bool, 
 		n.Name, n.Roles = c.Places[i].Name, c.Places[i].Roles
 		n.DataDir = filepath.Join(o.DataDir, n.Name)
 		n.NewCluster = newCluster && i == 0
+		if n.REST.Breaker != nil {
+			n.REST.Breaker = n.REST.Breaker.Share(len(c.Places))
+		}
 		n.Join = nil
 		for _, running := range c.Members {
 			n.Join = append(n.Join, running.Addresses().Gossip)
