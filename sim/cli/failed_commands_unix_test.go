@@ -14,7 +14,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -56,6 +55,7 @@ func TestFailedCommandLeavesItsDirectoryAsItWas(t *testing.T) {
 	c := startControlled(t, "--nodes=1", "--coordinators=1", "--allow-faults",
 		"--admin=admin", "--secure", secrets, "--data-dir", data)
 	c.login = []string{"--secure", secrets}
+	startControlled(t, "--nodes=1", "--secure", filepath.Join(dir, "idle")).interrupt()
 	require.NoError(t, os.MkdirAll(filepath.Join(dir, "mine", "m2"), 0o700))
 	writeFiles(t, dir, map[string]string{
 		"cluster.json":      `{"cluster_name": "mine"}`,
@@ -69,37 +69,35 @@ func TestFailedCommandLeavesItsDirectoryAsItWas(t *testing.T) {
 	defer busy.Close()
 
 	const (
-		up   = "exec wlmsim up --nodes 1 --http 127.0.0.1:0 --secure secrets "
+		up   = "exec wlmsim up --nodes 1 --http 127.0.0.1:0 --secure idle "
 		node = "exec wlmsim node --name m1 --new-cluster --http 127.0.0.1:0 "
 	)
 	rows := []struct {
 		name, script string
 		code         int
 		says         string
-		restores     bool // The failure shows only after the secrets were replaced.
 	}{
-		{"the cluster's port", up + "--http " + c.Nodes[0].HTTP, 3, "another --secure directory", false},
-		{"the cluster's port, with processes", up + "--processes --http " + c.Nodes[0].HTTP, 3, "is in use", false},
-		{"busy control port", up + "--control $BUSY", 3, "another --secure directory", false},
-		{"busy port, new directory", up + "--secure new --http $BUSY", 3, "is in use", false},
-		{"bad profile", up + "--profile none", 2, "--profile", false},
-		{"bad setting", up + "--setting a", 2, "--setting", false},
-		{"bad node count and busy port", up + "--nodes 100 --http $BUSY", 2, "1 to 99 nodes", false},
-		{"existing recording", up + "--record log.csv", 2, "--record", false},
-		{"locked data directory", up + `--data-dir "$DATA"`, 3, "is in use by process", false},
-		{"bad name for the certificate", up + "--tls-name é", 2, "x509", true},
-		{"no space for the users", "ulimit -f 0; " + up, 2, "file too large", true},
-		{"no space for raft", "ulimit -f 8; " + up, 3, "file too large", true},
-		{"own cluster.json", up + "--data-dir .", 2, "cluster.json was not written by wlmsim", false},
-		{"own node.json of a later node", "exec wlmsim up --http 127.0.0.1:0 --data-dir mine", 2, "m2/node.json was not", false},
-		{"own node.json", node + "--data-dir .", 2, "node.json was not written by wlmsim", false},
-		{"undecodable node.json", node + "--data-dir mine", 3, "choose another data directory", false},
-		{"no space for the trace", "ulimit -f 8; wlmsim import log.csv -o mine.yaml", 3, "mine-requests.csv", false},
+		{"the cluster's secrets", up + "--secure secrets", 3, "another wlmsim up is using the directory"},
+		{"the cluster's port", up + "--http " + c.Nodes[0].HTTP, 3, "is in use"},
+		{"the cluster's port, with processes", up + "--processes --http " + c.Nodes[0].HTTP, 3, "is in use"},
+		{"busy control port", up + "--control $BUSY", 3, "--control"},
+		{"busy port, new directory", up + "--secure new --http $BUSY", 3, "is in use"},
+		{"bad profile", up + "--profile none", 2, "--profile"},
+		{"bad setting", up + "--setting a", 2, "--setting"},
+		{"bad node count and busy port", up + "--nodes 100 --http $BUSY", 2, "1 to 99 nodes"},
+		{"existing recording", up + "--record log.csv", 2, "--record"},
+		{"locked data directory", up + `--data-dir "$DATA"`, 3, "is in use by process"},
+		{"bad name for the certificate", up + "--tls-name é", 2, "x509"},
+		{"no space for the users", "ulimit -f 0; " + up, 2, "file too large"},
+		{"no space for raft", "ulimit -f 8; " + up, 3, "file too large"},
+		{"own cluster.json", up + "--data-dir .", 2, "cluster.json was not written by wlmsim"},
+		{"own node.json of a later node", "exec wlmsim up --http 127.0.0.1:0 --data-dir mine", 2, "m2/node.json was not"},
+		{"own node.json", node + "--data-dir .", 2, "node.json was not written by wlmsim"},
+		{"undecodable node.json", node + "--data-dir mine", 3, "choose another data directory"},
+		{"no space for the trace", "ulimit -f 8; wlmsim import log.csv -o mine.yaml", 3, "mine-requests.csv"},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
-			longAgo := time.Unix(1e9, 0)
-			require.NoError(t, os.Chtimes(secrets, longAgo, longAgo))
 			before := treeOf(t, dir)
 
 			ctx, cancel := context.WithTimeout(t.Context(), roundTimeout) // in case the start succeeds
@@ -112,9 +110,6 @@ func TestFailedCommandLeavesItsDirectoryAsItWas(t *testing.T) {
 			require.Equal(t, row.code, shell.ProcessState.ExitCode(), "%s", output)
 			require.Equal(t, before, treeOf(t, dir))
 			require.Contains(t, string(output), row.says)
-			info, err := os.Stat(secrets)
-			require.NoError(t, err)
-			require.Equal(t, row.restores, info.ModTime().After(longAgo), "whether any secret was renamed")
 		})
 	}
 
@@ -130,7 +125,7 @@ func TestSuccessfulStartLeavesNoOldSecret(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
 	dir := t.TempDir()
-	startControlled(t, "--nodes=1", "--secure", dir, "--admin=admin")
+	startControlled(t, "--nodes=1", "--secure", dir, "--admin=admin").interrupt()
 	oldKey, err := os.ReadFile(filepath.Join(dir, "node.key"))
 	require.NoError(t, err)
 

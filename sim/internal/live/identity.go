@@ -8,11 +8,10 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/gofrs/flock"
-
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/replica"
 	"github.com/wlmsim/wlmsim/internal/atomicfile"
+	"github.com/wlmsim/wlmsim/internal/lockfile"
 )
 
 // identity is the content of node.json in a node's data folder. A restarted node
@@ -43,22 +42,21 @@ const (
 
 // lockFolder locks a data folder until the lock is closed or the process ends. It fails without
 // writing anything if the folder has a newer data format, or a node.json that wlmsim did not write.
-func lockFolder(dir string) (*flock.Flock, error) {
+func lockFolder(dir string) (*lockfile.Lock, error) {
 	if err := checkFormat(filepath.Join(dir, identityFile)); err != nil {
 		return nil, err
 	}
 	if err := checkOwnIdentity(dir); err != nil {
 		return nil, recovery(dir, err)
 	}
-	lock := flock.New(filepath.Join(dir, lockFile))
-	free, err := lock.TryLock()
-	if err != nil {
-		return nil, fmt.Errorf("lock data directory %s: %w", dir, err)
-	}
-	if !free {
+	lock, err := lockfile.Acquire(filepath.Join(dir, lockFile))
+	if errors.Is(err, lockfile.ErrLocked) {
 		i, _ := loadIdentity(dir) // The identity is only for the message, so an error does not matter.
 		return nil, fmt.Errorf("data directory %s is in use by process %d, which runs node %s: stop that process or choose another directory",
 			dir, i.PID, i.Name)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("lock data directory %s: %w", dir, err)
 	}
 	return lock, nil
 }

@@ -8,10 +8,9 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/gofrs/flock"
-
 	"github.com/wlmsim/wlmsim/cluster/replica"
 	"github.com/wlmsim/wlmsim/internal/goruntime/exact"
+	"github.com/wlmsim/wlmsim/internal/lockfile"
 	"github.com/wlmsim/wlmsim/sim/internal/live/control"
 	"github.com/wlmsim/wlmsim/sim/internal/live/livenet"
 	"github.com/wlmsim/wlmsim/sim/node"
@@ -29,7 +28,7 @@ type Node struct {
 	*node.Node
 	Addresses   Addresses
 	failed      chan error
-	folder      *flock.Flock
+	folder      *lockfile.Lock
 	store       *replica.Store
 	meter       *control.Meter
 	verdicts    *control.Verdicts

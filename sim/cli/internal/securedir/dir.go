@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/wlmsim/wlmsim/internal/lockfile"
 )
 
 // These are the names of the generated files.
@@ -20,27 +22,30 @@ const (
 	Passwords = "passwords.json"
 )
 
+// lockName is hidden, so that a directory with no other file still counts as empty.
+const lockName = ".wlmsim-lock"
+
+// ErrInUse is returned by [Open] if another cluster has the directory.
+var ErrInUse = errors.New("another wlmsim up is using the directory, and would lose its passwords and certificates: " +
+	"stop that cluster, or choose another directory")
+
 // Dir is the directory of `up --secure`, as one start of a cluster uses it. It remembers what that start has
 // changed, so that Close can undo the changes.
 type Dir struct {
 	path    string
 	id      string // the ID of this start, which ends the names of its backups
 	created bool   // whether Open created the directory
-	used    bool   // whether an earlier start has used the directory
-
-	files          []file // the files that Close must restore
-	users          []byte // content of the users file, once it is written
-	wrotePasswords bool
+	lock    *lockfile.Lock
+	files   []file // the files that Close must restore
 }
 
-// Open creates the directory if necessary, and changes no file. It fails if the directory has files but no users file,
-// since those files are then not wlmsim's. Hidden files and those of the operating system do not count. Open also fails
-// if the users file, a certificate or the key exists, but cannot be both read and overwritten.
+// Open creates the directory if necessary, and locks it. It changes no other file. It fails if the directory has files
+// but no users file, since those files are then not wlmsim's. Hidden files and those of the operating system do not
+// count. Open also fails if the users file, a certificate or the key exists, but cannot be both read and overwritten.
 func Open(path string) (*Dir, error) {
 	_, err := os.Lstat(path)
 	d := &Dir{path: path, id: rand.Text(), created: err != nil}
-	d.used = d.hasUsersFile()
-	if !d.used && d.hasFiles() {
+	if d.hasFiles() && !d.hasUsersFile() {
 		return nil, errors.New("the directory has other files, which could be overwritten: choose a new one")
 	}
 	for _, name := range []string{Users, CA, Cert, Key} {
@@ -51,16 +56,19 @@ func Open(path string) (*Dir, error) {
 	if err := os.MkdirAll(path, 0o755); err != nil {
 		return nil, err
 	}
+
+	d.lock, err = lockfile.Acquire(filepath.Join(path, lockName))
+	if errors.Is(err, lockfile.ErrLocked) {
+		return nil, ErrInUse
+	}
+	if err != nil {
+		return nil, err
+	}
 	return d, nil
 }
 
-// Used reports whether Open has found the files of an earlier start.
-func (d *Dir) Used() bool { return d.used }
-
-func (d *Dir) usersFile() file { return file{d.path, Users} }
-
 func (d *Dir) hasUsersFile() bool {
-	_, err := os.Lstat(d.usersFile().path(current))
+	_, err := os.Lstat(filepath.Join(d.path, Users))
 	return err == nil
 }
 
@@ -90,28 +98,20 @@ func (d *Dir) Replace(users []byte, writeCertificates func() error) error {
 	if err := os.WriteFile(filepath.Join(d.path, Users), users, 0o600); err != nil {
 		return err
 	}
-	d.users = users
 	return writeCertificates()
 }
 
 // WritePassword writes the file [Password] or [Passwords], after Replace.
 func (d *Dir) WritePassword(name string, text []byte) error {
-	d.wrotePasswords = true
 	return os.WriteFile(filepath.Join(d.path, name), text, 0o600)
 }
 
 // Commit makes a successful Replace final, even if Commit returns an error. It removes this start's backups, and
-// any that killed starts have left behind. If a later start has replaced the files meanwhile, Commit removes only
-// this start's backups, because the later start may still need its own.
+// any that killed starts have left behind. The directory stays locked.
 func (d *Dir) Commit() error {
-	latest := d.wroteVersion(current)
 	var errs []error
 	for _, f := range d.files {
-		ids := []string{d.id}
-		if latest {
-			ids = append(ids, f.backupIDs()...)
-		}
-		for _, id := range ids {
+		for _, id := range append(f.backupIDs(), d.id) {
 			errs = append(errs, os.RemoveAll(f.path(id)))
 		}
 	}
@@ -119,63 +119,34 @@ func (d *Dir) Commit() error {
 	return errors.Join(errs...)
 }
 
-// Close undoes Open and Replace, unless Commit was called.
+// Close undoes Open and Replace, unless Commit was called. In any case it unlocks the directory.
 func (d *Dir) Close() error {
-	if len(d.files) > 0 {
-		if err := d.restore(); err != nil {
-			return err
-		}
-		// If the directory was new, restoring has removed the users file. Other files may remain, such as a
-		// --data-dir inside the directory. Leave an empty users file then, or the next Open would reject the
-		// directory.
-		if d.hasFiles() && !d.hasUsersFile() {
-			return os.WriteFile(filepath.Join(d.path, Users), nil, 0o600)
-		}
-	}
+	restoreErr := d.restore()
+	unlockErr := d.lock.Remove()
 	if d.created {
 		_ = os.Remove(d.path) // Remove fails if the directory is not empty, and the directory should then stay.
 	}
-	return nil
+	return errors.Join(restoreErr, unlockErr)
 }
 
 // restore replaces the files that this start has written with this start's backups.
-//
-// A later start may have replaced those files meanwhile, and now keeps them as its own backups. restore then
-// overwrites those backups instead. If the later start fails too, it thus restores the files from before both
-// starts.
 func (d *Dir) restore() error {
-	versions := append([]string{current}, d.usersFile().backupIDs()...)
-	own := slices.IndexFunc(versions, d.wroteVersion)
-	// Restore nothing if this start's files are gone, which means that a later start has committed its own files.
-	if own < 0 {
+	if len(d.files) == 0 {
 		return nil
 	}
-
 	var errs []error
 	for _, f := range d.files {
-		backup, target := f.path(d.id), f.path(versions[own])
-		_, err := os.Lstat(backup)
-		switch {
-		case !errors.Is(err, fs.ErrNotExist):
-			errs = append(errs, f.restore(backup, target))
-		case f.isPassword() && !d.wrotePasswords:
-			// Keep any password file. This start has not written it, so it comes from an earlier start that has
-			// become ready meanwhile.
-		default:
+		backup, target := f.path(d.id), f.path(current)
+		if _, err := os.Lstat(backup); errors.Is(err, fs.ErrNotExist) {
 			errs = append(errs, removeCreated(target))
+		} else {
+			errs = append(errs, f.restore(backup, target))
 		}
 	}
-	return errors.Join(errs...)
-}
-
-// wroteVersion reports whether this start wrote one version of the files. id selects the version: [current] for the
-// files themselves, or the ID of another start for that start's backups.
-func (d *Dir) wroteVersion(id string) bool {
-	if d.users == nil {
-		// The content of the users file normally tells which start of `up --secure` wrote a version. But this start's
-		// Replace failed before it had written that file, so there is nothing to compare. The failure was only a
-		// moment ago, so assume that no other start has replaced the files, and treat the current ones as its own.
-		return id == current
+	// If the directory was new, restoring has removed the users file. Other files may remain, such as a --data-dir
+	// inside the directory. Leave an empty users file then, or the next Open would reject the directory.
+	if d.hasFiles() && !d.hasUsersFile() {
+		errs = append(errs, os.WriteFile(filepath.Join(d.path, Users), nil, 0o600))
 	}
-	return hasContent(d.usersFile().path(id), d.users)
+	return errors.Join(errs...)
 }

@@ -12,8 +12,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/cli/internal/securedir"
 )
 
-// play runs steps such as "a starts, a fails". Each start writes its name into its files. One that neither fails nor
-// succeeds is still under way, or was killed.
+// play runs steps such as "a starts, a fails". Each start writes its name into its files. One that succeeds also stops.
 func play(t *testing.T, dir, steps string) {
 	starts := map[string]*securedir.Dir{}
 	for step := range strings.SplitSeq(steps, ", ") {
@@ -33,6 +32,14 @@ func play(t *testing.T, dir, steps string) {
 			require.NoError(t, starts[name].Close())
 		case "fails":
 			require.NoError(t, starts[name].Close())
+		case "is killed":
+			require.NoError(t, starts[name].Kill())
+		case "runs":
+			require.NoError(t, starts[name].WritePassword(securedir.Password, []byte(name)))
+			require.NoError(t, starts[name].Commit())
+		case "is refused":
+			_, err := securedir.Open(dir)
+			require.ErrorIs(t, err, securedir.ErrInUse)
 		default:
 			t.Fatalf("unknown step %q", step)
 		}
@@ -51,19 +58,16 @@ func contents(t *testing.T, dir string) (all string) {
 	return all
 }
 
-func TestOverlappingStartsLeaveOnlyTheFilesOfTheOneThatSucceeded(t *testing.T) {
-	const running = "a starts, a succeeds, "
+func TestOnlyOneClusterUsesTheDirectory(t *testing.T) {
+	const stopped = "a starts, a succeeds, "
 	rows := []struct{ steps, want string }{
-		{"b starts, c starts, b fails, c fails", ""},
-		{running + "b starts, b fails", "aaa"},
-		{running + "b starts, c starts, c succeeds", "ccc"},
-		{running + "b starts, c starts, c succeeds, b fails", "ccc"},
-		{running + "b starts, c starts, b fails, c succeeds", "ccc"},
-		{running + "b starts, c starts, b fails, c fails", "aaa"},
-		{running + "b starts, c starts, c fails, b fails", "aaa"},
-		{running + "b starts, c starts, c fails, b succeeds", "bbb"},
-		{running + "b starts, c starts, b succeeds, c fails", "bbb"},
-		{running + "b starts, c starts, d starts, c fails, b fails, d fails", "aaa"},
+		{"b starts, c is refused, b fails", ""},
+		{"a starts, a runs, b is refused, c is refused, a succeeds", "aaa"},
+		{"a starts, a runs, a is killed, b starts, b succeeds", "bbb"},
+		{stopped + "b starts, b fails", "aaa"},
+		{stopped + "b starts, c is refused, b fails", "aaa"},
+		{stopped + "b starts, c is refused, b succeeds", "bbb"},
+		{stopped + "b starts, b is killed, c starts, c succeeds", "ccc"},
 	}
 	for _, row := range rows {
 		t.Run(row.steps, func(t *testing.T) {
@@ -98,7 +102,7 @@ func TestKeyKeepsItsInodeAndMode(t *testing.T) {
 		play(t, dir, "longer starts, longer fails")
 		require.Equal(t, "a", contents(t, elsewhere))
 
-		play(t, dir, "killed starts")
+		play(t, dir, "killed starts, killed is killed")
 		backups, err := filepath.Glob(filepath.Join(dir, ".node.key*"))
 		require.NoError(t, err)
 		require.Len(t, backups, 1)
