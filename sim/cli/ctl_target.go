@@ -28,7 +28,7 @@ func (f *ctlFlags) targetAt(address string, flags *pflag.FlagSet) control.Target
 	var words []string
 	_, userInAddress := cutLogin(f.address)
 	if address != "" {
-		words = append(words, "--control", address)
+		words = append(words, "--control", maskURLs(address))
 	}
 	if f.secure != "" {
 		words = append(words, "--secure", f.secure)
@@ -61,7 +61,7 @@ func (f *ctlFlags) hasTypedPassword(flags *pflag.FlagSet) bool {
 }
 
 // cutLogin removes the user and the password from an address such as https://alice:secret@host:9290, and also
-// returns the user. The address need not be valid.
+// returns the user. A login without a password is a token, so it gives no user. The address need not be valid.
 func cutLogin(address string) (withoutLogin, user string) {
 	at := strings.LastIndex(address, "@")
 	if at < 0 {
@@ -74,7 +74,10 @@ func cutLogin(address string) (withoutLogin, user string) {
 			break
 		}
 	}
-	user, _, _ = strings.Cut(login, ":")
+	user, password, _ := strings.Cut(login, ":")
+	if password == "" {
+		return withoutLogin, ""
+	}
 	user, _ = url.PathUnescape(user) // An invalid escape gives no user, and ctlFlags.client reports the address.
 	return withoutLogin, user
 }

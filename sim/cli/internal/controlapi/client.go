@@ -47,8 +47,11 @@ func (c *Client) Do(ctx context.Context, command string, r control.Request) (*co
 	return &status, err
 }
 
+// address is c.URL for a message. It lacks the login and the query, either of which may be secret.
+func (c *Client) address() string { return c.URL.Scheme + "://" + c.URL.Host }
+
 func (c *Client) errNoConsole() error {
-	return fmt.Errorf("%s is not the control API of wlmsim up", c.URL.Redacted())
+	return fmt.Errorf("%s is not the control API of wlmsim up", c.address())
 }
 
 // Call sends any command to the control API, with request as its JSON body, and decodes the result
@@ -108,7 +111,7 @@ func (c *Client) Load(ctx context.Context, l Load, onLine func(LoadLine)) error 
 func (c *Client) start(ctx context.Context, command string, request any) (*http.Response, error) {
 	api, err := c.findAPI(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("find the control API at %s: %w", c.URL.Redacted(), err)
+		return nil, fmt.Errorf("find the control API at %s: %w", c.address(), err)
 	}
 	if command == "status" {
 		return c.send(ctx, http.MethodGet, api, apiPath+command, nil)
