@@ -1,0 +1,36 @@
+package player
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/node"
+)
+
+// noStepHeld is what [Body.Holds] returns if nothing is held.
+const noStepHeld = "\tno step is held"
+
+// DescribeObstacles lists what a Go test that has given up may have been waiting for, one line for each: the pauses,
+// network faults and crashes that are in force, and then holds, which is a result of [Body.Holds].
+func (p *Player) DescribeObstacles(holds string) string {
+	var lines []string
+	faults := p.faults.List()
+	for _, f := range faults {
+		if f.silencesNodes() || f.Link || f.Type.Kind == history.NodeDown {
+			lines = append(lines, "\ta fault is in force: "+f.title())
+		}
+	}
+	if slices.ContainsFunc(faults, (*Fault).silencesNodes) {
+		timeout := node.FailureDetection(p.script.file.Cluster.FailureDetection).SilenceTimeout()
+		lines = append(lines, fmt.Sprintf("\tthe cluster notices a silent node after about %.0f s, but a request that was sent "+
+			"to a paused or isolated node can wait until the fault ends: end the fault first, or use another node", timeout.Seconds()))
+	}
+	if lines == nil || holds != noStepHeld {
+		lines = append(lines, holds)
+	}
+	return strings.Join(lines, "\n")
+}
+
+func (f *Fault) silencesNodes() bool { return f.Partition || f.Type.Kind == history.NodePaused }
