@@ -115,10 +115,10 @@ func updateObstacles(s *control.Status, target control.Target) (obstacles []stri
 			continue
 		}
 		if n.State == control.Paused {
-			obstacles = append(obstacles, pausedText(n.Name, target))
+			obstacles = append(obstacles, pausedText(n.Name, target, s.NoticeOfPause(n.Name), publicationText(s)))
 		}
 		if peers := slices.DeleteFunc(slices.Clone(n.PartitionedFrom), isGone); n.Name == s.Leader && len(peers) > 0 {
-			obstacles = append(obstacles, partitionedText(n.Name, peers, target))
+			obstacles = append(obstacles, partitionedText(n.Name, peers, target, s.NoticeOfPartition(n.Name), publicationText(s)))
 		}
 		if n.Report == nil {
 			continue
@@ -132,6 +132,16 @@ func updateObstacles(s *control.Status, target control.Target) (obstacles []stri
 	return obstacles
 }
 
+// publicationText says how long an update waits for a silent member. It returns "" unless a leader can publish one.
+func publicationText(s *control.Status) string {
+	leader := s.Node(s.Leader)
+	if leader == nil || leader.Report == nil || leader.IsIsolated() || leader.PublishTimeoutMs == 0 {
+		return ""
+	}
+	timeout := time.Duration(leader.PublishTimeoutMs) * time.Millisecond
+	return fmt.Sprintf("the leader %s waits up to %g s for silent nodes in each update", leader.Name, timeout.Seconds())
+}
+
 // isUpdateStep reports whether a named step (a point at which a node can be held) is part of an update of the
 // cluster state, as opposed to the execution of a search.
 func isUpdateStep(step probe.Step) bool {
@@ -139,14 +149,22 @@ func isUpdateStep(step probe.Step) bool {
 		slices.Contains([]probe.Step{probe.ClusterProposed, probe.MapWriteBegin, probe.MapWriteEnd}, step)
 }
 
-func pausedText(node string, target control.Target) string {
-	return fmt.Sprintf("%s is paused; %s resumes it", node, target.Command("heal"))
+// pausedText describes a pause as an obstacle. The clauses, which may be empty, say how long it is one.
+func pausedText(node string, target control.Target, clauses ...string) string {
+	return joinClauses(node+" is paused", joinClauses(clauses...), target.Command("heal")+" resumes it")
 }
 
 func heldText(node string, step probe.Step, target control.Target) string {
 	return fmt.Sprintf("%s is held at %s by an injected fault; %s resumes it", node, step, target.Command("heal"))
 }
 
-func partitionedText(node string, peers []string, target control.Target) string {
-	return fmt.Sprintf("%s is partitioned from %s; %s ends that", node, strings.Join(peers, ", "), target.Command("heal"))
+// partitionedText is like [pausedText], for a partition.
+func partitionedText(node string, peers []string, target control.Target, clauses ...string) string {
+	partition := node + " is partitioned from " + strings.Join(peers, ", ")
+	return joinClauses(partition, joinClauses(clauses...), target.Command("heal")+" ends that")
+}
+
+// joinClauses joins the clauses that are not empty with semicolons.
+func joinClauses(clauses ...string) string {
+	return strings.Join(slices.DeleteFunc(clauses, func(clause string) bool { return clause == "" }), "; ")
 }

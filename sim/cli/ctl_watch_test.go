@@ -96,6 +96,28 @@ func TestCtlNamesWhatDelaysAnUpdate(t *testing.T) {
 	}
 }
 
+func TestWaitingCommandSaysHowLongAFaultDelaysIt(t *testing.T) {
+	const (
+		notice = "the cluster takes about 33 s to notice it; "
+		data   = `"roles": ["data"], "publish_timeout_ms": 20000`
+		paused = `{"name": "m1", "state": "paused", ` + data + `}, {"name": "m2", "state": "running", ` + data + `}`
+		apart  = `{"name": "m1", "state": "running", "cut_off": true, "partitioned_from": ["m2"], ` + data + `},
+			{"name": "m2", "state": "running", "partitioned_from": ["m1"], ` + data + `}`
+	)
+	for _, row := range []struct{ line, leader, nodes, want string }{
+		{"limit g 1", "m1", paused, "m1 is paused; " + notice + "wlmsim ctl heal"},
+		{"limit g 1", "m2", paused, "m1 is paused; " + notice + "the leader m2 waits up to 20 s"},
+		{"stop m2", "m1", apart, "m1 is partitioned from m2; " + notice + "wlmsim ctl heal"},
+		{"burst m2", "m2", paused, "m1 is paused; " + notice + "wlmsim ctl heal"},
+		{"burst m1", "m2", paused, "m1 is paused; " + notice + "the searches on m1 can wait until the fault ends"},
+		{"burst m2", "m2", apart, "m2 is partitioned from m1; " + notice + "wlmsim ctl heal"},
+		{"burst m1", "m2", apart, "m1 is partitioned from m2; " + notice + "the searches on m1 can wait until the fault ends"},
+	} {
+		status := `{"silence_timeout_ms": 33000, "leader": "` + row.leader + `", "nodes": [` + row.nodes + `]}`
+		require.Contains(t, logOf(t, &changingControlAPI{first: status, later: status}, 3, row.line), row.want, row.line)
+	}
+}
+
 func TestCtlBurstNamesOnlyPartitionsFromShards(t *testing.T) {
 	// The leader has removed d2 and d3. Only d3 has given up d1.
 	api := stuckControlAPI{`

@@ -87,7 +87,11 @@ func deleteDemoGroups(ctx context.Context, log io.Writer, c *live.Cluster) error
 	if err != nil {
 		return err
 	}
-	for _, name := range controller.Status(ctx).DemoGroups() {
+	status := controller.Status(ctx)
+	if err := controller.SettleDemoGroups(status); err != nil {
+		return err
+	}
+	for _, name := range status.DemoGroups() {
 		if err := c.Members[0].Propose(ctx, &cluster.DeleteGroup{Name: name}); err != nil {
 			safetext.Printf(log, "warning: group %q is left from a demonstration of the live page, and may not have been deleted: %v\n", name, err)
 			continue

@@ -24,7 +24,7 @@ type storedKeys struct {
 }
 
 func recordKeys() storedKeys {
-	return storedKeys{always: []string{"managers"}, optional: []string{"format", "roles", "unpopulated"}}
+	return storedKeys{always: []string{"managers"}, optional: []string{"format", "roles", "unpopulated", "demo_groups"}}
 }
 
 func identityKeys() storedKeys {

@@ -27,6 +27,9 @@ type record struct {
 	Roles map[string][]cluster.Role `json:"roles,omitempty"`
 	// Unpopulated means that [Cluster.Populate] has not completed on this cluster.
 	Unpopulated bool `json:"unpopulated,omitempty"`
+	// DemoGroups has the IDs of the groups that the live page's demonstrations have created, by name. An ID is ""
+	// while its group is being created.
+	DemoGroups map[string]string `json:"demo_groups,omitempty"`
 
 	wasReady bool // true if the stored file lists managers, so the cluster has been ready before
 }

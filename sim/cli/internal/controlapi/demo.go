@@ -132,12 +132,15 @@ func (d *demo) searchInLag(r *http.Request, result *demoResult) error {
 	// The creation stays pending until the hold ends, unless it fails.
 	creation := d.changes.create(r, limit)
 	isDecided := func(s *control.Status) bool { return demoGroupOn(s, node) != nil || creation.hasFailed() }
-	_, decided := awaitStatus(r.Context(), d.api.Controller, isDecided)
+	during, decided := awaitStatus(r.Context(), d.api.Controller, isDecided)
 	if creation.hasFailed() {
 		return creation.wait()
 	}
 	if !decided {
 		return fmt.Errorf("node %s has not published the group", node)
+	}
+	if err := d.api.Controller.IdentifyDemoGroup(demoGroup, demoGroupOn(during, node).ID); err != nil {
+		return err
 	}
 
 	response, err := d.api.sendBurst(r, burst, func(any) {})

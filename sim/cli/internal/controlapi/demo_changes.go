@@ -2,10 +2,12 @@ package controlapi
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/internal/live/control"
@@ -14,8 +16,8 @@ import (
 
 // A demonstration searches demoGroup. It creates earlierGroup if it needs the cluster to have a limit already.
 const (
-	demoGroup    = control.DemoGroupPrefix
-	earlierGroup = control.DemoGroupPrefix + "-earlier"
+	demoGroup    = "wlmsim-demo"
+	earlierGroup = demoGroup + "-earlier"
 )
 
 // updatePatience bounds the wait for the creation or deletion of a group. It outlasts the default publish timeout,
@@ -73,14 +75,35 @@ func (d *demoChanges) hold(ctx context.Context, hold control.Request) error {
 func (d *demoChanges) create(r *http.Request, l Limit) *creation {
 	c := &creation{done: make(chan struct{})}
 	d.creations = append(d.creations, c)
-	r, l.isDemo = detached(r), true
+	r = detached(r)
 	go func() {
 		defer close(c.done)
-		if _, err := d.api.changeLimit(r, l); err != nil {
+		if err := d.api.createDemoGroup(r, l); err != nil {
 			c.err = fmt.Errorf("create group %q: %w", l.Group, err)
 		}
 	}()
 	return c
+}
+
+// createDemoGroup creates a group, and notes it as a demonstration's. The note comes first, so that the next start
+// of up finds the group whenever this process is killed.
+func (s *server) createDemoGroup(r *http.Request, l Limit) error {
+	if err := s.Controller.ClaimDemoGroup(l.Group); err != nil {
+		return err
+	}
+	l.mustBeNew = true
+	response, err := s.setLimit(r, l)
+	var created struct {
+		ID string `json:"_id"`
+	}
+	if err == nil {
+		err = json.Unmarshal(response, &created)
+	}
+	if err != nil {
+		wasRefused := statusOf(err) == http.StatusBadRequest
+		return errors.Join(err, s.Controller.DropDemoClaim(l.Group, wasRefused))
+	}
+	return s.Controller.IdentifyDemoGroup(l.Group, created.ID)
 }
 
 func (d *demoChanges) endHold(r *http.Request) error {
@@ -108,7 +131,7 @@ func (d *demoChanges) undo(r *http.Request) error {
 	return nil
 }
 
-// deleteGroups deletes each group that has a demonstration's mark. That includes those of an earlier start of up.
+// deleteGroups deletes each group that is noted as a demonstration's. That includes those of an earlier start of up.
 func (d *demoChanges) deleteGroups(r *http.Request) error {
 	for _, c := range d.creations {
 		// Ignore any other error. A failed creation can have been committed, so only the cluster state can tell.
@@ -120,13 +143,20 @@ func (d *demoChanges) deleteGroups(r *http.Request) error {
 		return nil
 	}
 
-	hasLeader := func(s *control.Status) bool { return s.Leader != "" && s.DefaultNode() != nil }
+	hasLeader := func(s *control.Status) bool { return s.Leader != "" }
 	status, ok := awaitStatus(r.Context(), d.api.Controller, hasLeader)
 	if !ok {
 		return errors.New("the cluster has no leader")
 	}
 	for _, name := range status.DemoGroups() {
-		if err := d.deleteGroup(r, status.DefaultNode(), name); err != nil {
+		err := d.api.Controller.SendUpdate(r.Context(), func(node *control.NodeStatus, now *control.Status) error {
+			// Look again, since the user may have replaced the group during a wait for the leader.
+			if !slices.Contains(now.DemoGroups(), name) {
+				return nil
+			}
+			return d.deleteGroup(r, node, name)
+		})
+		if err != nil {
 			return err
 		}
 	}

@@ -2,7 +2,6 @@ package controlapi
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"errors"
 	"net/http"
@@ -25,16 +24,28 @@ type Limit struct {
 	// MustExist makes the command fail unless the group exists, or an earlier command is creating it.
 	MustExist bool `json:"must_exist,omitzero"`
 
-	// isDemo marks a new group as a demonstration's.
-	isDemo bool
+	// mustBeNew makes the command fail if the group exists.
+	mustBeNew bool
 }
 
-func (s *server) changeLimit(r *http.Request, l Limit) (any, error) {
+func (s *server) changeLimit(r *http.Request, l Limit) (any, error) { return s.setLimit(r, l) }
+
+// setLimit returns the group as a node has responded with it. If the caller disconnects before the limit could be sent
+// to a node, it is never sent.
+func (s *server) setLimit(r *http.Request, l Limit) (group json.RawMessage, err error) {
 	if l.Group == "" || l.NodeLimit == nil {
 		return nil, control.Invalid(`limit needs "group" and "node_limit"`)
 	}
+	err = s.Controller.SendUpdate(r.Context(), func(node *control.NodeStatus, status *control.Status) (err error) {
+		// Do not cancel the request if the caller disconnects. An update stays queued in the cluster after its
+		// client has given up, so this command must stay pending too.
+		group, err = s.sendLimit(s.sender(detached(r), node), l, status)
+		return err
+	})
+	return group, err
+}
 
-	status := s.Controller.Status(r.Context())
+func (s *server) sendLimit(send func(load.Message) load.Reply, l Limit, status *control.Status) (json.RawMessage, error) {
 	old, unknown := status.Group(l.Group) // old is the zero value if the group does not exist yet.
 	// If an earlier "limit" command for this group is still queued, the nodes' status does not show its effect yet,
 	// so start from the group that it will produce. This keeps the commands in order. A request based on the
@@ -45,14 +56,6 @@ func (s *server) changeLimit(r *http.Request, l Limit) (any, error) {
 		return nil, unknown
 	}
 
-	node, err := runningNode(status, "")
-	if err != nil {
-		return nil, err
-	}
-
-	// Do not cancel the request if the caller disconnects. An update stays queued in the cluster after its client
-	// has given up, so this command must stay pending too.
-	send := s.sender(r.WithContext(context.WithoutCancel(r.Context())), node)
 	next := l.appliedTo(old)
 	s.pendingLimits.Store(l.Group, next)
 	defer s.pendingLimits.CompareAndDelete(l.Group, next)
@@ -64,7 +67,7 @@ func (s *server) changeLimit(r *http.Request, l Limit) (any, error) {
 		}
 		return nil, err
 	}
-	return json.RawMessage(reply.Body), nil
+	return reply.Body, nil
 }
 
 // appliedTo returns the group as it will be once l has taken effect. It sets only the fields that [Limit.message]
@@ -80,6 +83,9 @@ func (l Limit) appliedTo(old control.Group) *control.Group {
 // put creates the group, or updates it if old says that it exists. Another client's queued request may create or
 // delete the group first. In that case, put retries a creation as an update, or an update as a creation.
 func (l Limit) put(send func(load.Message) load.Reply, form cluster.DimensionKey, old control.Group) load.Reply {
+	if l.mustBeNew {
+		return send(l.message(form, control.Group{}))
+	}
 	reply := send(l.message(form, old))
 	creating := old.Name == ""
 	if reply.Status == http.StatusNotFound {
@@ -118,9 +124,6 @@ func (l Limit) message(form cluster.DimensionKey, old control.Group) load.Messag
 		body["name"] = l.Group
 		body["resiliency_mode"] = defaults.ResiliencyMode
 		body["resource_limits"] = defaults.ResourceLimits
-		if l.isDemo {
-			body["resource_limits"] = map[string]float64{"cpu": control.DemoCPULimit}
-		}
 	} else {
 		m.Path += "/" + url.PathEscape(l.Group)
 	}

@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/sim/internal/live/livenet"
 	"github.com/wlmsim/wlmsim/wlm"
@@ -54,25 +56,28 @@ type life struct {
 
 // Controller controls the nodes of a cluster. It is safe for concurrent use.
 type Controller struct {
-	members      []*member
-	allowFaults  bool
-	profile      string
-	switches     map[string]string // the switches that differ from the profile
-	nodeSwitches wlm.Switches
-	ctx          context.Context // ends with Close
-	cancel       context.CancelFunc
-	background   sync.WaitGroup
-	jobs         chan func() // executed one at a time by runJobs, the goroutine that changes members and faults
-	faults       atomic.Pointer[[]*Fault]
-	voters       atomic.Pointer[voters]
-	election     electionTimer
-	loads        atomic.Pointer[func() []Totals]
-	added        addedLoads
-	slots        atomic.Pointer[chan struct{}] // see [Controller.ShowSlots]; nil without loads
-	history      recorder
-	observer     atomic.Pointer[Observer]
-	lastID       int
-	log          atomic.Pointer[func(string)] // set while Watch runs
+	members        []*member
+	allowFaults    bool
+	profile        string
+	switches       map[string]string // the switches that differ from the profile
+	nodeSwitches   wlm.Switches
+	silenceTimeout time.Duration // see [Controller.ShowDetection]
+	demoGroups     demoGroups
+	waiters        waiters
+	ctx            context.Context // ends with Close
+	cancel         context.CancelFunc
+	background     sync.WaitGroup
+	jobs           chan func() // executed one at a time by runJobs, the goroutine that changes members and faults
+	faults         atomic.Pointer[[]*Fault]
+	voters         atomic.Pointer[voters]
+	election       electionTimer
+	loads          atomic.Pointer[func() []Totals]
+	added          addedLoads
+	slots          atomic.Pointer[chan struct{}] // see [Controller.ShowSlots]; nil without loads
+	history        recorder
+	observer       atomic.Pointer[Observer]
+	lastID         int
+	log            atomic.Pointer[func(string)] // set while Watch runs
 }
 
 // New returns a controller for nodes that are already running. From then on, the controller owns them, and
@@ -80,6 +85,7 @@ type Controller struct {
 func New(nodes []Node, allowFaults bool) *Controller {
 	c := &Controller{allowFaults: allowFaults, jobs: make(chan func())}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
+	c.waiters.turn = semaphore.NewWeighted(1)
 	c.faults.Store(&[]*Fault{})
 	c.ShowLoads(func() []Totals { return nil })
 	c.voters.Store(&voters{})

@@ -40,7 +40,7 @@ func (c *Controller) effectsSince(before snapshot, d scenario.Duration, target T
 	}
 	for _, f := range now.faults {
 		if !slices.Contains(before.faults, f) {
-			effects = append(effects, fmt.Sprintf("fault %s started: %s. %s", f.ID, f.inWords, describeFaultEnd(f.ID, d, target)))
+			effects = append(effects, f.describeStart()+". "+describeFaultEnd(f.ID, d, target))
 		}
 	}
 	return effects

@@ -19,6 +19,8 @@ type Fault struct {
 	ID          string     `json:"id"`
 	Description string     `json:"description"`
 	Step        probe.Step `json:"step,omitempty"` // where a hold stops the node; empty for other faults
+	// Notice is a clause that says when the cluster notices a pause or a partition. It is empty for other faults.
+	Notice string `json:"notice,omitempty"`
 
 	// inWords is how the log and the output of a command name the fault. It is separate from Description, which is
 	// a short label that scripts may read.
@@ -31,6 +33,16 @@ type Fault struct {
 	hold *Hold          // nil unless the fault is a [Hold]
 
 	heldGroup string // name of the group to which a hold is limited, or ""
+}
+
+// describeStart returns the line that announces the fault.
+func (f *Fault) describeStart() string { return "fault " + f.ID + " started: " + f.withNotice() }
+
+func (f *Fault) withNotice() string {
+	if f.Notice == "" {
+		return f.inWords
+	}
+	return f.inWords + "; " + f.Notice
 }
 
 func (f *Fault) isPause() bool { return f.on != nil && f.hold == nil }
@@ -59,7 +71,7 @@ func (c *Controller) beginFaults(faults []*Fault, d scenario.Duration, apply fun
 		step.Lasting().For = d
 		c.reportBegin(f, step)
 		c.history.beginSpan(f, f.Description)
-		c.logf("fault %s started: %s", id, f.inWords)
+		c.logf("%s", f.describeStart())
 	}
 	if err := apply(); err != nil {
 		return "", errors.Join(err, c.endFaults(id))

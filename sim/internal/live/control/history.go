@@ -118,7 +118,7 @@ func (h History) EventsSince(from int64) (events []string) {
 		var start, end string
 		switch of := f.of.(type) {
 		case *Fault:
-			start, end = "fault "+of.ID+" started: "+of.inWords, "fault "+of.ID+" ended: "+of.inWords
+			start, end = of.describeStart(), "fault "+of.ID+" ended: "+of.inWords
 		case *member:
 			start, end = "node "+f.Description, "node "+of.Name+" is starting again"
 		}
@@ -145,7 +145,7 @@ func (h History) FaultsAt(at int64) (faults []string) {
 		}
 		switch of := f.of.(type) {
 		case *Fault:
-			faults = append(faults, "fault "+of.ID+" is already active: "+of.inWords)
+			faults = append(faults, "fault "+of.ID+" is already active: "+of.withNotice())
 		case *member:
 			faults = append(faults, "node "+of.Name+" is already down")
 		}

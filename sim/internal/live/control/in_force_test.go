@@ -26,7 +26,7 @@ type scripted struct {
 
 var allNodes = []string{"m1", "m2", "m3"}
 
-func withScripted(t *testing.T, test func(*testing.T, *scripted)) {
+func withScripted(t *testing.T, test func(*testing.T, *scripted), setUp ...func(*control.Controller)) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &scripted{reports: map[string]control.Report{}}
 		var nodes []control.Node
@@ -47,6 +47,9 @@ func withScripted(t *testing.T, test func(*testing.T, *scripted)) {
 		}
 		c.fixture = fixture{Controller: control.New(nodes, true), t: t}
 		defer c.Close()
+		for _, apply := range setUp {
+			apply(c.Controller)
+		}
 		go c.Watch(t.Context(), func(line string) {
 			c.mu.Lock()
 			defer c.mu.Unlock()

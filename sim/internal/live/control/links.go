@@ -30,7 +30,11 @@ func (c *Controller) changeLinks(r Request) (string, error) {
 		MaxLatency: time.Duration(r.Latency.Max),
 	}
 	link := &livenet.Fault{Sides: sides, OneWay: r.OneWay, Path: path}
-	return c.beginFaults([]*Fault{{Description: link.String(), inWords: describeLinks(link), link: link}}, r.For, c.sendLinks)
+	fault := &Fault{Description: link.String(), inWords: describeLinks(link), link: link}
+	if path.Blocked {
+		fault.Notice = c.Status(c.ctx).NoticeOfPartition(slices.Concat(sides...)...)
+	}
+	return c.beginFaults([]*Fault{fault}, r.For, c.sendLinks)
 }
 
 // describeLinks returns a text such as "a network partition between [m1] and [m2, m3]".

@@ -24,9 +24,12 @@ func (c *Controller) pauseNodes(r Request) (string, error) {
 	if len(targets) == 0 {
 		return "", fmt.Errorf("cannot pause %s: down, or paused already", r.Node)
 	}
+	notice := c.Status(c.ctx).NoticeOfPause(namesOf(targets)...)
 	var faults []*Fault
 	for _, m := range targets {
-		faults = append(faults, &Fault{Description: "pause " + m.Name, inWords: "a pause that freezes " + m.Name, on: m})
+		faults = append(faults, &Fault{
+			Description: "pause " + m.Name, Notice: notice, inWords: "a pause that freezes " + m.Name, on: m,
+		})
 	}
 	id, err := c.beginFaults(faults, r.For, func() (err error) {
 		for _, m := range targets {

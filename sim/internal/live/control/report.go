@@ -48,6 +48,8 @@ type Report struct {
 	Owners []string `json:"owners,omitempty"`
 	// Mode is the setting wlm.workload_group.mode in the published state.
 	Mode cluster.Mode `json:"wlm_mode,omitempty"`
+	// PublishTimeoutMs is the setting cluster.publish.timeout in the published state.
+	PublishTimeoutMs int64 `json:"publish_timeout_ms,omitzero"`
 	// ModeChanges has the latest changes that can turn limits off or on, up to the published state.
 	ModeChanges []ModeChange `json:"mode_changes,omitempty"`
 	// InjectedFailure is the failure that is in force in the published state, or nil.
@@ -87,7 +89,7 @@ type Group struct {
 	LastBurst string `json:"last_burst,omitzero"`
 	// Monitor means that the group has the resiliency_mode monitor.
 	Monitor bool `json:"monitor,omitzero"`
-	// Demo means that a demonstration of the live page has created the group.
+	// Demo means that a demonstration of the live page has created the group. The controller sets it, not the node.
 	Demo bool `json:"demo,omitzero"`
 	// NotEnforced says why the node would not enforce the group's limit even with WLM enabled, or is "".
 	NotEnforced string `json:"not_enforced,omitzero"`
@@ -115,6 +117,7 @@ func (a Agent) report() *Report {
 	r.Published = state.Version()
 	r.Groups = a.groupsOf(state, throttled)
 	r.Mode = state.Mode()
+	r.PublishTimeoutMs = state.PublishTimeout().Milliseconds()
 	if a.ModeChanges != nil {
 		r.ModeChanges = a.ModeChanges.upTo(r.Published)
 	}
@@ -167,7 +170,6 @@ func (a Agent) groupsOf(state *cluster.State, throttled map[string]*uint64) []Gr
 		limit := result.LimitOf(g.Name, g.Throttling)
 		one := Group{ID: g.ID, Name: g.Name, By: limit.By, Throttled: throttled[g.ID], Rules: rules[g.ID]}
 		one.Monitor = g.ResiliencyMode == cluster.Monitor
-		one.Demo = isDemoGroup(g)
 		throttlekey.Copy(
 			throttlekey.Fields(&one.NodeLimit, &one.SharedLimit),
 			throttlekey.Fields(limit.NodeLimit, limit.SharedLimit),

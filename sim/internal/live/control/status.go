@@ -55,6 +55,9 @@ type Status struct {
 	// PausedLeader is the last leader if it is paused and has lost its quorum or its followers. Leader is then "".
 	PausedLeader string `json:"paused_leader,omitempty"`
 
+	// SilenceTimeoutMs is about how long the nodes take to notice a pause or a partition. It is 0 if that is unknown.
+	SilenceTimeoutMs int64 `json:"silence_timeout_ms,omitzero"`
+
 	Profile  string            `json:"profile,omitempty"`  // the nodes' profile
 	Switches map[string]string `json:"switches,omitempty"` // the switches that differ from the profile
 
@@ -94,10 +97,12 @@ func (c *Controller) Status(ctx context.Context) *Status {
 	defer cancel()
 	s := &Status{AllowFaults: c.allowFaults, Nodes: make([]NodeStatus, len(c.members)), Faults: *c.faults.Load()}
 	s.Profile, s.Switches = c.profile, c.switches
+	s.SilenceTimeoutMs = c.silenceTimeout.Milliseconds()
 	var calls sync.WaitGroup
 	for i, m := range c.members {
 		calls.Go(func() {
 			s.Nodes[i] = m.status(ctx)
+			s.Nodes[i].Report = c.demoGroups.markedIn(s.Nodes[i].Report)
 			s.Nodes[i].PartitionedFrom = c.partitionedFrom(m)
 		})
 	}
@@ -164,8 +169,8 @@ func (s *Status) Node(name string) *NodeStatus {
 	return nil
 }
 
-// DefaultNode returns the node for a request that names none: the leader, or else the first node that is
-// running. It returns nil if there is neither.
+// DefaultNode returns the node for a search that names none: the leader, even if it is paused, or else the first
+// node that is running. It returns nil if there is neither. For an update, see [Controller.SendUpdate].
 func (s *Status) DefaultNode() *NodeStatus {
 	if leader := s.Node(s.ResolveLeader()); leader != nil {
 		return leader

@@ -56,8 +56,9 @@ func (c *Controller) describeVerdicts(s *Status) string {
 	if texts == nil {
 		return ""
 	}
-	return "fast failure detection has given up running nodes: " + strings.Join(texts, ", ") +
-		"; OpenSearch waits about 33 s; to match it, use wlmsim up --failure-detection opensearch"
+	return fmt.Sprintf("fast failure detection has given up running nodes: %s; OpenSearch waits about %.0f s; "+
+		"to match it, use wlmsim up --failure-detection opensearch",
+		strings.Join(texts, ", "), node.DetectOpenSearch.SilenceTimeout().Seconds())
 }
 
 // majorityRunsSince reports whether a majority of the voters has been running since a time in Unix milliseconds. If

@@ -7,7 +7,7 @@ interface ClusterStatus {
   leader: string;
   allow_faults: boolean;
   nodes: (NodeUp | NodeDown)[];
-  faults: {id: string, description: string, step?: string}[];
+  faults: {id: string, description: string, step?: string, notice?: string}[];
   absent_voters: string[];
   quorum?: string;
   diverged?: string;

@@ -76,7 +76,7 @@ function drawStatus(status) {
   replaceIfChanged('start-messages', startMessages(status));
   const notices = [status.diverged, status.stalled].map(text => text && `${capitalized(text)}.`);
   replaceIfChanged('quorum', h('div', {}, [...notices, status.quorum, status.injected].map(text => text && h('p', {class: 'notice'}, text))));
-  replaceIfChanged('faults', h('div', {}, status.faults.map(f => h('p', {}, `Fault ${f.id}: `, code(f.description), ' ',
+  replaceIfChanged('faults', h('div', {}, status.faults.map(f => h('p', {}, `Fault ${f.id}: `, code(f.description), f.notice && `; ${f.notice}`, ' ',
     h('button', {onclick: () => sendAndShow(['heal', {id: f.id}], $('fault-output'))}, 'Heal')))));
   replaceIfChanged('groups', groupTable(status.groups ?? [], up));
   $('why-missed').hidden = !status.notes;
