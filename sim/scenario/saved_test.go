@@ -9,7 +9,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-func TestOnlySavedFilesAndExplorationsDefaultToFastDetection(t *testing.T) {
+func TestOnlySavedFilesDefaultToFastDetection(t *testing.T) {
 	const (
 		steps  = "steps: [{at: 1s, pause: d1}]\n"
 		header = "# check: settles\n# message: there is no leader\n# seed: 2\n"
@@ -27,7 +27,7 @@ func TestOnlySavedFilesAndExplorationsDefaultToFastDetection(t *testing.T) {
 		{"a generated test", "generated: true\n" + steps, "fast"},
 		{"a recording", "# Recorded by wlmsim up. It expects what the live nodes answered.\n" + steps, "fast"},
 		{"a current shrunk file", "# check: settles\n# failure: there is no leader\n# seed: 2\n" + steps, "opensearch"},
-		{"an exploration", "explore: {node: m1, actors: {one: [{search: a}]}}", "fast"},
+		{"an exploration", "explore: {node: m1, actors: {one: [{search: a}]}}", "opensearch"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			f, err := scenario.Parse("test.yaml", []byte(row.text))

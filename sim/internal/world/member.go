@@ -276,6 +276,9 @@ func (inc *incarnation) configureReplica(c *node.Config) {
 		c.OnMembers = inc.sawMembers
 		c.AwaitResumed = inc.awaitResumed
 	}
+	if m.cluster.resendsInExploration() {
+		c.ResendAfter = m.cluster.resendAfter
+	}
 	if w.mode.scheduled && slices.Contains(m.roles, cluster.Manager) {
 		managers := m.cluster.file.NodesWith(cluster.Manager)
 		c.Timings.Heartbeat = exploredHeartbeat(slices.Index(m.cluster.members.List(), m), len(managers))

@@ -9,13 +9,19 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// failureDetection returns the kind of failure detection that the file chooses for this cluster. A remote
-// cluster that chooses none uses that of the local cluster. An exploration ignores the file's choice, because it
-// has no clock for the checks of OpenSearch's detection. So does a standalone node, which has no peers to check.
+// failureDetection returns the kind of failure detection that this cluster's nodes use. An exploration ignores the
+// file's choice, because it has no clock for the checks of OpenSearch's detection. So does a standalone node, which
+// has no peers to check.
 func (sc *scenarioCluster) failureDetection() node.FailureDetection {
 	if sc.w.mode.scheduled || sc.w.mode.standalone {
 		return node.DetectFast
 	}
+	return sc.chosenDetection()
+}
+
+// chosenDetection returns the kind of failure detection that the file chooses for this cluster. A remote cluster
+// that chooses none uses that of the local cluster.
+func (sc *scenarioCluster) chosenDetection() node.FailureDetection {
 	return node.FailureDetection(cmp.Or(sc.file.Cluster.FailureDetection, sc.w.file.Cluster.FailureDetection))
 }
 

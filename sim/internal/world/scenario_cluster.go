@@ -48,7 +48,8 @@ type scenarioCluster struct {
 	absences    absences
 	lags        *lags.Tracker
 
-	gaveUpNode atomic.Bool // true once failure detection has declared a running node dead
+	gaveUpNode      atomic.Bool // true once failure detection has declared a running node dead
+	lostCopyInCrash atomic.Bool // See [Cluster.LostCopyInCrash].
 }
 
 // newCluster returns the cluster that f describes, without any nodes yet.
