@@ -94,6 +94,69 @@ func TestLeaveBesideAFaultPasses(t *testing.T) {
 	}
 }
 
+// A paused leader's own attempt at its removal outlasts the 30 s to find a leader.
+func TestPausedLeaderLeavesWhenItResumes(t *testing.T) {
+	for _, row := range []struct{ name, cluster, pause string }{
+		{"three managers", "nodes: 3", "pause: m1, for: 50s"},
+		{"two managers", "nodes: 2", "pause: m1, for: 50s"},
+		{"fast detection", "nodes: 3, failure_detection: fast", "pause: m1, for: 50s"},
+		{"endless pause", "nodes: 3", "pause: m1"},
+		{"all paused", "nodes: 3", "pause: all, for: 50s"},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			const file = "seed: %d\ncluster: {%s}\nsteps: [{at: 6900ms, %s}, {at: 7s, leave: m1}]"
+			r := run(t, fmt.Sprintf(file, testenv.Seed(t)%1000, row.cluster, row.pause), endingSoon(t))
+			holds(t, r)
+			require.Empty(t, warningsOf(r), "the removal is confirmed")
+		})
+	}
+}
+
+// In each row, the leave's 30 s to find a leader run out just after the end of a fault.
+func TestLeaveThatFailsAsItsFaultEndsPasses(t *testing.T) {
+	const oneManager = "managers: 1, data: 2"
+	for _, row := range []struct{ name, cluster, steps string }{
+		{"paused follower", "nodes: 3", "{at: 2s, pause: m2, for: 34999ms}, {at: 7s, leave: m2}"},
+		{"partition", oneManager + ", failure_detection: fast", "{at: 2s, link: [d2, rest], loss: 1, for: 34999ms}, {at: 7s, leave: d2}"},
+		{"restarting manager", oneManager, "{at: 2s, crash: m1, for: 34900ms}, {at: 7s, leave: d2}"},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			text := fmt.Sprintf("seed: %d\ncluster: {%s}\nsteps: [%s]", testenv.Seed(t)%1000, row.cluster, row.steps)
+			holds(t, run(t, text, endingSoon(t)))
+		})
+	}
+}
+
+// A partition that no step has injected stands for a bug that keeps the node from finding the leader.
+func TestOnlyARecentFaultOfItsOwnExcusesAFailedLeave(t *testing.T) {
+	for _, row := range []struct {
+		fault string
+		want  check.Verdict
+	}{
+		{"pause: d1, for: 30s", check.Passed},
+		{"pause: d1, for: 20s", check.Failed},
+		{"pause: d2, for: 30s", check.Failed},
+	} {
+		r, err := drive(t, "cluster: {managers: 1, data: 2, failure_detection: fast}", func(c *world.Cluster) {
+			cut, err := c.Network().Partition([]string{"m1", "d2"}, []string{"d1"})
+			require.NoError(t, err)
+			time.Sleep(20 * time.Second)
+			_, err = c.Begin(row.fault)
+			require.NoError(t, err)
+			time.Sleep(5 * time.Second)
+			_, err = c.Begin("leave: d1")
+			require.NoError(t, err)
+			time.Sleep(time.Minute)
+			cut.Heal()
+		})
+		require.NoError(t, err)
+		require.Equal(t, row.want, r.Verdict, row.fault)
+		if row.want == check.Failed {
+			require.Contains(t, messageOfCheck(r, string(scenario.Settles)), "has d1, d2, m1 in its state", row.fault)
+		}
+	}
+}
+
 // In each row, the crash interrupts a leave, and must keep the node down until 10s.
 func TestOnlyTheCrashRestartsALeavingNode(t *testing.T) {
 	const crash = "{at: 2001ms, crash: m3, for: 7999ms, disk: lost}"

@@ -17,6 +17,7 @@ import (
 	"github.com/wlmsim/wlmsim/coordinator/rest"
 	"github.com/wlmsim/wlmsim/datanode"
 	"github.com/wlmsim/wlmsim/internal/faultgate"
+	"github.com/wlmsim/wlmsim/internal/rarepath"
 	"github.com/wlmsim/wlmsim/internal/splitmix"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/history"
@@ -99,6 +100,8 @@ type incarnation struct {
 
 	shutDown chan struct{} // shutDown is closed after ended, when the node has released its ports and its store.
 	crashed  bool          // crashed is true if it was killed. Read it only once ended is closed.
+
+	electedNanos atomic.Int64 // electedNanos is the Unix time at which this instance last became the leader, or 0.
 
 	joining atomic.Bool            // joining is true while a "join" step waits for this instance.
 	leave   atomicState[leaveKind] // leave is set by the first "leave" step for this instance.
@@ -284,6 +287,9 @@ func (inc *incarnation) configureReplica(c *node.Config) {
 		c.Timings.Heartbeat = exploredHeartbeat(slices.Index(m.cluster.members.List(), m), len(managers))
 	}
 	c.OnReplicaEvent = func(event string) {
+		if event == rarepath.Elected {
+			inc.electedNanos.Store(time.Now().UnixNano())
+		}
 		if !inc.hasEnded() { // A crashed node may still be shutting down, but a killed process would report nothing.
 			w.event(history.Event{Kind: history.ReplicaEvent, Node: m.name, Incarnation: inc.number, Detail: event})
 		}
