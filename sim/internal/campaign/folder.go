@@ -38,6 +38,7 @@ func Folder(out string, r *result.Result) string {
 // It removes the histories and the [NoiseFile] of an earlier run. A directory that [Folder] has named is also added
 // to a list in its parent, by which wlmsim later tells the copy of the scenario from a user's own file.
 func Keep(folder string, r *result.Result, f *scenario.File) error {
+	historyFile := outfile.At(filepath.Join(folder, HistoryFile)) // Find its permissions before it is removed.
 	stale := []string{NoiseFile, SecondHistoryFile}
 	// A result that has a hash but no events comes from a stopped worker, which has saved the history itself.
 	if r.History != nil || r.TraceHash == "" {
@@ -45,7 +46,7 @@ func Keep(folder string, r *result.Result, f *scenario.File) error {
 	}
 	for _, name := range stale {
 		// Usually there is no such file. If the folder is not writable, saving the run reports that.
-		_ = os.Remove(filepath.Join(folder, name))
+		_ = outfile.At(filepath.Join(folder, name)).Remove()
 	}
 
 	// Try to save the result, the scenario and each trace file even if one of them fails. The history is saved only
@@ -62,31 +63,21 @@ func Keep(folder string, r *result.Result, f *scenario.File) error {
 	if err != nil || r.History == nil {
 		return err
 	}
-	return keepHistory(filepath.Join(folder, HistoryFile), r)
+	return keepHistory(historyFile, r)
 }
 
 // maxStoppedEvents is how many events are saved of a run that was interrupted or timed out. Such a run should end
 // quickly, and writing a million events takes seconds.
 const maxStoppedEvents = 100_000
 
-// keepHistory writes a run's events. It writes a temporary file and then renames it, so that a worker that is
-// killed leaves no truncated history.
-func keepHistory(path string, r *result.Result) error {
+// keepHistory writes a run's events. A worker that is killed meanwhile leaves no truncated history.
+func keepHistory(to outfile.Destination, r *result.Result) error {
 	header, events := r.History.Header(r.Name(), r.Seed, r.Profile), r.History.Events()
 	if r.Incomplete && len(events) > maxStoppedEvents {
 		header.Dropped += uint64(len(events) - maxStoppedEvents)
 		events = events[:maxStoppedEvents]
 	}
-	f, err := os.Create(path + ".part")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(f.Name()) // After a failed write, the file would keep the disk full.
-	err = history.Write(f, header, events)
-	if err := errors.Join(err, f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), path)
+	return to.Fill(func(w io.Writer) error { return history.Write(w, header, events) })
 }
 
 // KeepResult saves only the result of a run, as after a change of its verdict.
@@ -98,13 +89,16 @@ func KeepResult(folder string, r *result.Result) error {
 	if err := report.JSON(&text, []*result.Result{r}); err != nil {
 		return err
 	}
-	return outfile.ReplaceOrRemove(filepath.Join(folder, ResultFile), text.Bytes())
+	if err := outfile.ReplaceOrRemove(filepath.Join(folder, ResultFile), text.Bytes()); err != nil {
+		return err
+	}
+	return removeIfPresent(filepath.Join(folder, outdatedFile))
 }
 
 func keepScenario(folder string, r *result.Result, f *scenario.File) error {
 	path := filepath.Join(folder, ScenarioFile)
 	if filepath.Base(folder) != Folder("", r) {
-		return copyFile(f.Open, r.File, path)
+		return copyFile(f.Open, r.File, outfile.At(path))
 	}
 	text, err := readFile(f.Open, r.File)
 	if err != nil {
@@ -124,12 +118,12 @@ func keepTrace(f *scenario.File, from, to string) error {
 	return outfile.Trace(to).Write(text)
 }
 
-func copyFile(open func(string) (io.ReadCloser, error), from, to string) error {
+func copyFile(open func(string) (io.ReadCloser, error), from string, to outfile.Destination) error {
 	text, err := readFile(open, from)
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(to, text, 0o666)
+	return to.Write(text)
 }
 
 func readFile(open func(string) (io.ReadCloser, error), path string) ([]byte, error) {

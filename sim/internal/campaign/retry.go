@@ -10,6 +10,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/internal/goruntime/exact"
 	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/campaign/outfile"
 	"github.com/wlmsim/wlmsim/sim/internal/report/replaycmd"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
@@ -101,8 +102,9 @@ func (c *campaign) again(ctx context.Context, b batch, out string, end *ending) 
 		return r, nil
 	}
 	folder := Folder(out, r)
+	noiseFile := outfile.At(filepath.Join(folder, NoiseFile)) // Keep removes the earlier one.
 	keepErr := Keep(folder, r, b.File)
 	// The worker's standard error is the only evidence of a crash, so it is saved even if Keep failed.
-	noiseErr := os.WriteFile(filepath.Join(folder, NoiseFile), []byte(noise), 0o666)
+	noiseErr := noiseFile.Write([]byte(noise))
 	return r, errors.Join(keepErr, noiseErr)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/wlmsim/wlmsim/internal/goruntime/exact"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/internal/campaign/outfile"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -23,6 +24,12 @@ func (c *campaign) twice(ctx context.Context, b batch) (*result.Result, error) {
 		return nil, err
 	}
 	defer os.RemoveAll(temp)
+
+	// Find this file's permissions now, because saving the first run removes it.
+	var secondHistory outfile.Destination
+	if b.Out != "" {
+		secondHistory = outfile.At(filepath.Join(Folder(b.Out, b.blank(b.first)), SecondHistoryFile))
+	}
 
 	var runs [2]*result.Result
 	var histories [2]string
@@ -70,7 +77,7 @@ func (c *campaign) twice(ctx context.Context, b batch) (*result.Result, error) {
 
 	if b.Out != "" && runs[1].TraceHash != "" {
 		open := func(path string) (io.ReadCloser, error) { return os.Open(path) }
-		err = copyFile(open, histories[1], filepath.Join(Folder(b.Out, r), SecondHistoryFile))
+		err = copyFile(open, histories[1], secondHistory)
 	}
 	// The first run has saved its own result, which must not keep a better verdict than the two runs have together.
 	if b.Out != "" && r.Verdict != savedVerdict {

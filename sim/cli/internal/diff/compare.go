@@ -45,11 +45,11 @@ type pair struct{ a, b storedResult }
 // It treats a as the earlier folder, and writes first what has become worse in b. If a timeout or a signal stopped
 // a run, Folders compares the others, and then returns an error.
 func Folders(w io.Writer, a, b string) (equal bool, err error) {
-	first, err := read(a)
+	first, err := read(w, a)
 	if err != nil {
 		return false, err
 	}
-	second, err := read(b)
+	second, err := read(w, b)
 	if err != nil {
 		return false, err
 	}
@@ -121,27 +121,35 @@ func withoutStopped(pairs []pair) (finished []pair, err error) {
 		shortList(stopped))
 }
 
-// read returns the results of a folder, sorted by file, profile and seed.
-func read(folder string) ([]storedResult, error) {
-	escaped := strings.ReplaceAll(folder, "[", "[[]") // Glob must not read a name such as out[1] as a pattern.
-	paths, err := filepath.Glob(filepath.Join(escaped, "*", campaign.ResultFile))
+// read returns the results of a folder, sorted by file, profile and seed. It leaves out the outdated ones, and says so
+// on w. The folder of a single run is read even if it is outdated, since the user has named it.
+func read(w io.Writer, folder string) ([]storedResult, error) {
+	plain, compared, err := campaign.Folders(folder)
 	if err != nil {
 		return nil, err
 	}
-	// If --set lists several values, the results of each combination are one level deeper, in a directory that is
-	// named after its assignments.
-	compared, err := filepath.Glob(filepath.Join(escaped, "*=*", "*", campaign.ResultFile))
-	if err != nil {
-		return nil, err
+	var dirs, outdated []string
+	for _, dir := range slices.Concat(plain, compared) {
+		if campaign.IsOutdated(dir) {
+			outdated = append(outdated, dir)
+		} else {
+			dirs = append(dirs, dir)
+		}
 	}
-	paths = append(paths, compared...)
-	if len(paths) == 0 {
-		single := filepath.Join(folder, campaign.ResultFile)
-		paths = []string{single}
+	const why = "a later command found that the scenario was gone, or ended before it had repeated the run"
+	switch {
+	case dirs == nil && outdated != nil:
+		return nil, fmt.Errorf("%s has only outdated results: %s; run the scenarios again", folder, why)
+	case outdated != nil:
+		safetext.Printf(w, "left out %s, such as %s: %s", english.Count(len(outdated), "outdated result"), outdated[0], why)
+		fmt.Fprintln(w)
+	case dirs == nil:
+		dirs = []string{filepath.Clean(folder)}
 	}
 
 	var all []storedResult
-	for _, path := range paths {
+	for _, dir := range dirs {
+		path := filepath.Join(dir, campaign.ResultFile)
 		f, err := os.Open(path)
 		if err != nil {
 			return nil, fmt.Errorf("%s is not a result directory written by --out: %w", folder, err)
@@ -152,9 +160,8 @@ func read(folder string) ([]storedResult, error) {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
 
-		dir := filepath.Dir(path)
 		values := ""
-		if slices.Contains(compared, path) {
+		if slices.Contains(compared, dir) {
 			values = filepath.Base(filepath.Dir(dir))
 		}
 		for _, r := range results {

@@ -26,8 +26,12 @@ func checkFolders(tasks []campaign.Task) error {
 			fileIn[folder] = t.Path
 
 			if path := editedCopyIn(folder, t); path != "" {
-				const why = "--out would replace this file, which has been edited or which wlmsim did not write: " +
+				why := "--out would replace this file, which has been edited or which wlmsim did not write: " +
 					"move the file, or choose another directory"
+				if filepath.Base(path) == campaign.ScenarioFile && outfile.Copy(path).IsUnverifiable() {
+					why = "--out would replace this file, and cannot tell whether you have edited it, because the list " +
+						"wlmsim-written.txt no longer has it: move or delete the file, or choose another directory"
+				}
 				return &campaign.RefusedError{Path: path, Why: why}
 			}
 		}
@@ -76,7 +80,9 @@ func isReplaceable(copied outfile.File, path, folder string) bool {
 		return true // If something else is in the way, saving the run reports that.
 	}
 	untouched, wasListed := copied.Untouched()
-	return untouched || (!wasListed && outfile.SavedWith(path, filepath.Join(folder, campaign.ResultFile)))
+	// The age of a link's target shows nothing, since it can be any file of the user's.
+	_, notLink := os.Readlink(path)
+	return untouched || (!wasListed && notLink != nil && outfile.SavedWith(path, filepath.Join(folder, campaign.ResultFile)))
 }
 
 // hasTextOf reports whether the file at path has the text of original, which is the scenario f or one of its traces.

@@ -2,7 +2,6 @@ package outfile
 
 import (
 	"bytes"
-	"crypto/rand"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -14,6 +13,9 @@ import (
 
 const (
 	listName = "wlmsim-written.txt"
+	// spareListName is a second list of the copies, beside the first. Some commands skip hidden files: `rm out/*` removes
+	// only the first list, and leaves the runs' directories. `cp -r out/* elsewhere` copies only the first.
+	spareListName = ".wlmsim-written"
 	// markName is a file in a run's directory, which holds the directory's name. It says that the copy there was listed.
 	// Without it, a directory that was moved away from its list could not be told from that of a release without lists.
 	markName = ".wlmsim-listed"
@@ -52,38 +54,19 @@ func listedBeside(path string) File {
 // shard, sees either the old text or the new, and both are listed.
 func (f File) Write(text []byte) error {
 	// A run does not fail for want of the list. At worst, a later search takes the file for the user's, and runs it.
-	if f.addToList(text) == nil && f.mark != "" {
+	if f.addToList(f.list, text) == nil && f.mark != "" {
+		_ = f.addToList(f.spareList(), text)
 		_ = os.WriteFile(f.mark, []byte(f.folderName()), 0o666)
 	}
 
-	return replace(f.path, text)
+	return At(f.path).Write(text)
 }
 
-// ReplaceOrRemove writes a result or a page in one step. If that fails, as on a full disk, it removes the file of an
-// earlier command, which could show another verdict.
-func ReplaceOrRemove(path string, text []byte) error {
-	err := replace(path, text)
-	if info, statErr := os.Lstat(path); err != nil && statErr == nil && info.Mode().IsRegular() {
-		err = errors.Join(err, os.Remove(path))
-	}
-	return err
-}
-
-// replace creates or replaces a file in one step, so that another process never reads a part of its text.
-func replace(path string, text []byte) error {
-	partial := filepath.Join(filepath.Dir(path), "wlmsim-"+rand.Text()[:8]+".partial")
-	defer os.Remove(partial)
-	if err := os.WriteFile(partial, text, 0o666); err != nil {
-		return fmt.Errorf("write %s: %w", path, err)
-	}
-	return os.Rename(partial, path)
-}
-
-func (f File) addToList(text []byte) error {
-	if bytes.Contains(f.readList(), f.line(text)) {
+func (f File) addToList(path string, text []byte) error {
+	if bytes.Contains(readList(path), f.line(text)) {
 		return nil
 	}
-	list, err := os.OpenFile(f.list, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o666)
+	list, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o666)
 	if err != nil {
 		return err
 	}
@@ -97,15 +80,25 @@ func (f File) addToList(text []byte) error {
 func (f File) Untouched() (untouched, wasListed bool) {
 	// Read the file before the list, because a process that replaces the file meanwhile lists the new text first.
 	text, err := os.ReadFile(f.path)
-	list := f.readList()
-	untouched = err == nil && bytes.Contains(list, f.line(text))
+	lists := f.readLists()
+	untouched = err == nil && bytes.Contains(lists, f.line(text))
 	if f.mark == "" {
-		return untouched, bytes.Contains(list, fmt.Appendf(nil, " %q", f.name))
+		return untouched, f.isNamedIn(lists)
 	}
 	mark, err := os.ReadFile(f.mark)
 	// The mark is empty for a moment while another process writes it.
 	return untouched && (len(mark) == 0 || string(mark) == f.folderName()), err == nil
 }
+
+// IsUnverifiable reports whether the file is a copy that was listed, but whose lists no longer name it. Nothing then
+// shows whether it has been edited.
+func (f File) IsUnverifiable() bool {
+	_, err := os.Stat(f.mark)
+	return err == nil && !f.isNamedIn(f.readLists())
+}
+
+// IsInSpareList reports whether the hidden list names a copy. It names none that a release up to 0.20.0 has written.
+func (f File) IsInSpareList() bool { return f.isNamedIn(readList(f.spareList())) }
 
 // SavedWith reports whether a file was last saved no later than its run's result, give or take a few seconds. A run
 // writes both within moments, and so does a tool that copies the directory. For a file that was never listed, this
@@ -124,8 +117,16 @@ func (f File) line(text []byte) []byte {
 	return fmt.Appendf(nil, "%x %q", sha256.Sum256(bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))), f.name)
 }
 
-// readList returns the text of the list. A list that is missing or unreadable lists nothing.
-func (f File) readList() []byte {
-	text, _ := os.ReadFile(f.list)
+func (f File) isNamedIn(list []byte) bool {
+	return bytes.Contains(list, fmt.Appendf(nil, " %q", f.name))
+}
+
+func (f File) spareList() string { return filepath.Join(filepath.Dir(f.list), spareListName) }
+
+func (f File) readLists() []byte { return append(readList(f.list), readList(f.spareList())...) }
+
+// readList returns the text of a list. A list that is missing or unreadable lists nothing.
+func readList(path string) []byte {
+	text, _ := os.ReadFile(path)
 	return text
 }

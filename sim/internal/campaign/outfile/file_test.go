@@ -40,3 +40,18 @@ func TestCopyStaysUntouchedWhileOthersReplaceIt(t *testing.T) {
 	require.False(t, untouched)
 	require.True(t, wasListed)
 }
+
+func TestCopyIsVerifiableWithEitherList(t *testing.T) {
+	for _, lists := range [][]string{{"wlmsim-written.txt", ".wlmsim-written"}, {".wlmsim-written", "wlmsim-written.txt"}} {
+		out := t.TempDir()
+		require.NoError(t, os.Mkdir(filepath.Join(out, "a.3.10.0"), 0o777))
+		file := outfile.Copy(filepath.Join(out, "a.3.10.0", "scenario.yaml"))
+		require.NoError(t, file.Write([]byte("seed: 0\n")))
+		for i, list := range lists {
+			require.NoError(t, os.Remove(filepath.Join(out, list)))
+			untouched, _ := file.Untouched()
+			require.Equal(t, i == 0, untouched)
+			require.Equal(t, i == 1, file.IsUnverifiable())
+		}
+	}
+}
