@@ -254,11 +254,7 @@ func failureOf(r *result.Result, want Failure) Failure {
 func Run(
 	ctx context.Context, f *scenario.File, failed *result.Result, campaign []*result.Result, run Runner,
 ) (*Shrunk, error) {
-	// Name the failure detection, because its default can depend on a [scenario.File.FormerHeader], which the
-	// candidates lack.
-	f = f.For(failed.Profile)
-	f.Cluster.FailureDetection = f.Filled().Cluster.FailureDetection
-
+	f = withNamedDetection(f, failed.Profile)
 	once := func(f *scenario.File, want Failure, seed uint64) (Failure, bool) {
 		r, err := run(ctx, f, seed)
 		if err != nil || failedCheck(r, want) == nil {
@@ -305,6 +301,14 @@ func Run(
 	return s, err
 }
 
+// withNamedDetection returns f under a profile, with its failure detection as a key. The default can depend on a
+// [scenario.File.FormerHeader], which the candidates and the shrunk file lack.
+func withNamedDetection(f *scenario.File, profile string) *scenario.File {
+	f = f.For(profile)
+	f.Cluster.FailureDetection = f.Filled().Cluster.FailureDetection
+	return f
+}
+
 // allowUntried sets allow_no_effect on the steps of f that its failing run has left untried. Otherwise the file would
 // be inconclusive once the failure is fixed.
 func allowUntried(f *scenario.File, untried []result.Untried) {
@@ -327,6 +331,9 @@ const (
 // expectation failed, it keeps the scenario and shortens only the schedule: in a smaller scenario the expectation
 // can be false without any race.
 func Explore(ctx context.Context, f *scenario.File, failed *result.Result) (*Shrunk, error) {
+	if f.FormerHeader() != "" && explore.Whole(f) {
+		f = withNamedDetection(f, failed.Profile)
+	}
 	s, err := shrink(ctx, f, failed, func(f *scenario.File, want Failure) (Failure, bool) {
 		o := explore.Options{Context: ctx, Schedules: maxNodeSchedules}
 		if explore.Whole(f) {

@@ -1,6 +1,7 @@
 package player
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -8,9 +9,6 @@ import (
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/node"
 )
-
-// noStepHeld is what [Body.Holds] returns if nothing is held.
-const noStepHeld = "\tno step is held"
 
 // DescribeObstacles lists what a Go test that has given up may have been waiting for, one line for each: the pauses,
 // network faults and crashes that are in force, and then holds, which is a result of [Body.Holds].
@@ -27,10 +25,10 @@ func (p *Player) DescribeObstacles(holds string) string {
 		lines = append(lines, fmt.Sprintf("\tthe cluster notices a silent node after about %.0f s, but a request that was sent "+
 			"to a paused or isolated node can wait until the fault ends: end the fault first, or use another node", timeout.Seconds()))
 	}
-	if lines == nil || holds != noStepHeld {
+	if holds != "" {
 		lines = append(lines, holds)
 	}
-	return strings.Join(lines, "\n")
+	return cmp.Or(strings.Join(lines, "\n"), "\tno step is held")
 }
 
 func (f *Fault) silencesNodes() bool { return f.Partition || f.Type.Kind == history.NodePaused }

@@ -14,7 +14,7 @@ const maxNamedWaiters = 5
 
 // DescribeHolds lists the named points in the running nodes' code that are held, which means that they block
 // goroutines. Each line has one point, and says who waits there. It covers [Cluster.Hold] and the scenario's
-// "delay" steps that block, and says why a filter matches nothing. The text is for people.
+// "delay" steps that block, and says why a filter matches nothing. The text is for people, and is "" if nothing is held.
 func (c *Cluster) DescribeHolds() string {
 	var lines []string
 	for _, inc := range running(c.w.everyMember()) {
@@ -32,9 +32,6 @@ func (c *Cluster) DescribeHolds() string {
 				}
 			}
 		}
-	}
-	if len(lines) == 0 {
-		return "\tno step is held"
 	}
 	return strings.Join(lines, "\n")
 }

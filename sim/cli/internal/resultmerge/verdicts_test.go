@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	_ "github.com/wlmsim/wlmsim/internal/testenv" // makes -short the default
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/cli/internal/resultmerge"
 	"github.com/wlmsim/wlmsim/sim/cli/internal/untried"
