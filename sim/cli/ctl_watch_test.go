@@ -98,7 +98,7 @@ func TestCtlNamesWhatDelaysAnUpdate(t *testing.T) {
 
 func TestWaitingCommandSaysHowLongAFaultDelaysIt(t *testing.T) {
 	const (
-		notice = "the cluster takes about 33 s to notice it; "
+		notice = "the cluster takes about 33 s to notice such a fault; "
 		data   = `"roles": ["data"], "publish_timeout_ms": 20000`
 		paused = `{"name": "m1", "state": "paused", ` + data + `}, {"name": "m2", "state": "running", ` + data + `}`
 		apart  = `{"name": "m1", "state": "running", "cut_off": true, "partitioned_from": ["m2"], ` + data + `},

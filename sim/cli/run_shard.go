@@ -54,7 +54,8 @@ func (f *runFlags) describeShard(c *cobra.Command, paths []string, files []scena
 func (f *runFlags) inputsDigest(files []scenarioFile) string {
 	var contents []string
 	for _, file := range files {
-		contents = append(contents, f.Snapshots[file.path].Digest())
+		snapshot := f.Snapshots[file.path]
+		contents = append(contents, snapshot.Digest()+snapshot.TracesDigest(file.parsed))
 	}
 	slices.Sort(contents)
 	if f.Live {

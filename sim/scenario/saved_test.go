@@ -25,7 +25,9 @@ func TestOnlySavedFilesDefaultToFastDetection(t *testing.T) {
 		{"a shrunk file from Windows", "\uFEFF" + strings.ReplaceAll(header+steps, "\n", "\r\n"), "fast"},
 		{"a shrunk file that names a detection", header + "cluster: {failure_detection: opensearch}\n" + steps, "opensearch"},
 		{"a generated test", "generated: true\n" + steps, "fast"},
-		{"a recording", "# Recorded by wlmsim up. It expects what the live nodes answered.\n" + steps, "fast"},
+		{"a recording", "# Recorded by wlmsim up. It expects what the live nodes answered.\n# Not replayed.\n" + steps, "fast"},
+		{"a recording's first comment", "# Recorded by wlmsim up. It expects what the live nodes answered.\n" + steps, "opensearch"},
+		{"a user's comments with two words of a header", "# check: the pause\n# message: ask first\n" + steps, "opensearch"},
 		{"a current shrunk file", "# check: settles\n# failure: there is no leader\n# seed: 2\n" + steps, "opensearch"},
 		{"an exploration", "explore: {node: m1, actors: {one: [{search: a}]}}", "opensearch"},
 	} {

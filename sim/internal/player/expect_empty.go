@@ -22,20 +22,20 @@ type idleLoad struct {
 	why  string // as in "it sent no search"
 }
 
-// reachedThrottle reports whether some attempt of a load got as far as the throttle, even if it failed afterwards. s
-// has the load's outcomes.
-func (p *Player) reachedThrottle(load string, s result.Searches) bool {
-	// An attempt whose header names an unknown group gets 400 before it meets the throttle, and is counted for the
+// heldPermits reports whether some attempt of a load may have held a permit for any time, even if it failed
+// afterwards. s has the load's outcomes.
+func (p *Player) heldPermits(load string, s result.Searches) bool {
+	// An attempt whose header conflicts with a rule gets 400 before it meets the throttle, and is counted for the
 	// default group. So for that group, and on nodes that report no events, only a server error is evidence.
 	hasServerErrors := s.ErrorCauses.Status500+s.ErrorCauses.Status503 > 0
-	mayHaveBegun := p.config.Record == nil || p.admissions.sawAttempt(load)
-	return p.admissions.metGroup(load) || (hasServerErrors && mayHaveBegun)
+	inGroup, inAnyGroup := p.admissions.hasLasted(load)
+	return inGroup || (hasServerErrors && (inAnyGroup || p.config.Record == nil))
 }
 
 // noteIfIdle records a load that had no chance to be throttled: it sent no search, all its searches came before its
-// group existed, or they all failed before they reached the throttle. A load with allow_no_effect is not recorded.
-// Nor is one whose searches failed if it has cancel_after, or if an expectation looks at those failures.
-func (l *Ledger) noteIfIdle(spec *scenario.Load, counts scenario.LoadAnswer, tooEarly, reachedThrottle bool) {
+// group existed, or they all failed without holding a permit. A load with allow_no_effect is not recorded. Nor is
+// one whose searches failed if it has cancel_after, or if an expectation looks at those failures.
+func (l *Ledger) noteIfIdle(spec *scenario.Load, counts scenario.LoadAnswer, tooEarly, heldPermits bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
@@ -47,13 +47,13 @@ func (l *Ledger) noteIfIdle(spec *scenario.Load, counts scenario.LoadAnswer, too
 		l.idleLoads = append(l.idleLoads, idleLoad{spec.Name, "it sent no search"})
 	case tooEarly:
 		l.idleLoads = append(l.idleLoads, idleLoad{spec.Name, "it sent all its searches before group " + spec.Group + " existed"})
-	case counts.StatusOther == counts.Sent && !reachedThrottle && spec.CancelAfter == 0 && !errorsAreRead:
-		l.idleLoads = append(l.idleLoads, idleLoad{spec.Name, "all its searches failed before they reached the throttle"})
+	case counts.StatusOther == counts.Sent && !heldPermits && spec.CancelAfter == 0 && !errorsAreRead:
+		l.idleLoads = append(l.idleLoads, idleLoad{spec.Name, "all its searches failed without holding a permit"})
 	}
 }
 
 // unlessLoadIsIdle returns an expectation's check, made inconclusive if the expectation is met and reads the 429s
-// of an [idleLoad], other than in a sum with those of a load that could be throttled. If only idle loads have sent
+// of an [idleLoad], in a comparison that nothing else can decide. If only idle loads have sent
 // searches, the nodes' total_throttled counts nothing but their 429s.
 func (p *Player) unlessLoadIsIdle(c check.Result, program *scenario.Program) check.Result {
 	hasOtherSearches := p.Tally.Counts().Sent > 0
@@ -65,11 +65,11 @@ func (p *Player) unlessLoadIsIdle(c check.Result, program *scenario.Program) che
 	isActive := func(name string) bool {
 		return !slices.ContainsFunc(idle, func(load idleLoad) bool { return load.name == name })
 	}
+	isAlone := func(companions []string) bool { return !slices.ContainsFunc(companions, isActive) }
 
 	for _, load := range idle {
 		readsField := func(field string) bool {
-			isInActiveSum := slices.ContainsFunc(program.SummedWith(load.name, field), isActive)
-			return program.Reads("load."+load.name+"."+field) && !isInActiveSum
+			return slices.ContainsFunc(program.CompanionsOf("load."+load.name+"."+field), isAlone)
 		}
 		if readsTotal || slices.ContainsFunc(fieldsOf429s, readsField) {
 			c = withoutPass(c, "this expectation checks nothing about the 429s of load "+load.name+", because "+load.why+

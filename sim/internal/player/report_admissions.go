@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
@@ -25,6 +26,9 @@ type admissions struct {
 	// met lists the groups and limits that applied to finished searches. Its key is the name of a load or, when
 	// schedules are explored, the id of a search.
 	met map[string][]result.Met
+	// lasted has a key for each load with an attempt that did not end in the instant in which it began. The value is
+	// true if such an attempt was in a group other than the default group.
+	lasted map[string]bool
 	// nodes contains the pair {load name, node name} once that node has coordinated a search of that load.
 	nodes map[[2]string]bool
 	// joined contains a node and a workload group once that node has assigned any search to that group.
@@ -40,12 +44,15 @@ type nodeAndGroup struct{ node, group string }
 type admission struct {
 	search, node string
 	result.Met
+	began     time.Duration
+	isInstant bool // The search released its permit in the instant in which it began.
 }
 
 func newAdmissions() *admissions {
 	return &admissions{
 		open:   map[string][]admission{},
 		met:    map[string][]result.Met{},
+		lasted: map[string]bool{},
 		nodes:  map[[2]string]bool{},
 		joined: map[nodeAndGroup]bool{},
 		groups: map[string]*cluster.Group{},
@@ -59,6 +66,7 @@ func (p *Player) SawStep(e probe.Event) {
 	a := p.admissions
 	admissionSteps := []probe.Step{
 		probe.CoordinatorRead, probe.AcquireBegin, probe.Acquired, probe.Rejected, probe.SharedAsk, probe.Observed,
+		probe.Released,
 	}
 	if a == nil || !slices.Contains(admissionSteps, e.Step) {
 		return
@@ -87,12 +95,16 @@ func (p *Player) SawStep(e probe.Event) {
 			throttlekey.Fields(&limit.NodeLimit, &limit.SharedLimit),
 			throttlekey.Fields(e.Limit, t.SharedLimit),
 			throttlekey.Same)
-		a.open[id] = append(items, admission{e.Search, e.Node, result.Met{
+		a.open[id] = append(items, admission{search: e.Search, node: e.Node, began: p.Now(), Met: result.Met{
 			GroupLimit: limit,
 			NotApplied: e.Limit+t.SharedLimit > 0,
 			Monitored:  t.Monitor && p.script.switches.Monitor == wlm.MonitorObserves,
 		}})
 	} else if i := slices.IndexFunc(items, func(item admission) bool { return item.search == e.Search }); i >= 0 {
+		if e.Step == probe.Released {
+			items[i].isInstant = p.Now() == items[i].began
+			return
+		}
 		items[i].NotApplied = false
 		items[i].Peak = max(items[i].Peak, e.Held)
 		if e.Step == probe.Observed {
@@ -126,6 +138,9 @@ func (a *admissions) end(load, id string) {
 		if !searchname.IsRemote(item.search) {
 			a.nodes[[2]string{load, item.node}] = true
 		}
+		if !item.isInstant {
+			a.lasted[load] = a.lasted[load] || item.Group != cluster.DefaultGroupID
+		}
 		all := a.met[load]
 		i := slices.IndexFunc(all, func(m result.Met) bool {
 			return m.GroupLimit == item.GroupLimit && m.NotApplied == item.NotApplied && m.Monitored == item.Monitored
@@ -142,11 +157,13 @@ func (a *admissions) end(load, id string) {
 	delete(a.open, id)
 }
 
-// sawAttempt reports whether a node has begun to coordinate an attempt of a load.
-func (a *admissions) sawAttempt(load string) bool {
+// hasLasted reports whether a node has worked on an attempt of a load for any time. inGroup leaves out the attempts
+// of the default group.
+func (a *admissions) hasLasted(load string) (inGroup, inAnyGroup bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return len(a.met[load]) > 0
+	inGroup, inAnyGroup = a.lasted[load]
+	return inGroup, inAnyGroup
 }
 
 // metGroup reports whether a node has assigned an attempt of a load to a group other than the default group.

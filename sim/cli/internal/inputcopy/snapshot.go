@@ -8,6 +8,7 @@ import (
 	"hash"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 
@@ -59,20 +60,30 @@ func (s *Snapshot) Text() []byte {
 	return s.contents.Text
 }
 
-// Digest identifies the scenario file apart from its comments, and the contents of the traces that have been read
-// to their ends. Files with the same contents in another directory have the same digest.
+// Digest identifies the scenario file apart from its comments and layout. Files with the same contents in another
+// directory have the same digest.
 func (s *Snapshot) Digest() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	all := sha256.New()
 	if s.TextDigest == nil {
 		s.TextDigest = scenario.Digest(s.contents.Text)
 	}
-	all.Write(s.TextDigest)
-	for _, t := range s.Traces {
-		all.Write(t.Digest)
+	return fmt.Sprintf("%.6x", s.TextDigest)
+}
+
+// TracesDigest identifies the contents of the traces that f replays, and is "" if there are none. f must have been
+// read from this snapshot, perhaps with a --set that names other traces.
+func (s *Snapshot) TracesDigest(f *scenario.File) string {
+	var digests []byte
+	for _, l := range f.Load {
+		if l.Trace != "" {
+			digests = append(digests, s.digestOf(filepath.Join(filepath.Dir(s.path), filepath.FromSlash(l.Trace)))...)
+		}
 	}
-	return fmt.Sprintf("%.6x", all.Sum(nil))
+	if digests == nil {
+		return ""
+	}
+	return fmt.Sprintf("%.6x", sha256.Sum256(digests))
 }
 
 // Open opens the scenario file or one of its traces. Once a trace has been read to its end, later reads of it are

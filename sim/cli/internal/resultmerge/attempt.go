@@ -43,7 +43,8 @@ func chooseAttempt(finished, stopped []attempt) *result.Result {
 // to 0.20.0 stored no digest. They recorded the inputs only with shards, so the answer is true if either file has none.
 func (a attempt) mayShareInputs(b attempt) bool {
 	if a.Digest != "" && b.Digest != "" {
-		return a.Digest == b.Digest
+		knowBothTraces := a.TracesDigest != "" && b.TracesDigest != ""
+		return a.Digest == b.Digest && (!knowBothTraces || a.TracesDigest == b.TracesDigest)
 	}
 	inB := func(s report.Shard) bool {
 		return slices.ContainsFunc(b.file.Shards, func(other report.Shard) bool { return other.Inputs == s.Inputs })

@@ -18,7 +18,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// generateRuns returns a run for each seed of a file with two steps, before any command has judged them.
+const expectation = "expect load.web.during(gc).throttled == 0"
+
+// generateRuns returns a run for each seed of a file with two steps and an expectation, before any command has judged them.
 func generateRuns(t *rapid.T, file string) (runs []*result.Result) {
 	isDrawn := rapid.Bool().Draw(t, "drawn")
 	oneIn := func(n int, label string) bool { return rapid.IntRange(1, n).Draw(t, label) == n }
@@ -34,7 +36,12 @@ func generateRuns(t *rapid.T, file string) (runs []*result.Result) {
 				r.Untried = append(r.Untried, result.Untried{Name: step, Line: line, Message: "no effect", Drawn: isDrawn})
 			}
 		}
-		r.Add()
+		c := check.Result{Name: expectation, Kind: check.Expect, Line: rapid.IntRange(3, 4).Draw(t, "line"), Verdict: check.Passed}
+		if !oneIn(3, "checks") {
+			c.Verdict = check.NotChecked
+			r.Untried = append(r.Untried, result.Untried{Name: c.Name, Line: c.Line, Message: "not checked", Drawn: isDrawn})
+		}
+		r.Add(result.Check{Result: c})
 		if oneIn(8, "fails") {
 			r.Add(result.Check{Result: check.Result{Name: "settles", Verdict: check.Failed}})
 		}
@@ -46,7 +53,9 @@ func generateRuns(t *rapid.T, file string) (runs []*result.Result) {
 // wholeVerdict is the manual's rule for a run of a complete campaign, written without package untried.
 func wholeVerdict(r *result.Result, runs []*result.Result) check.Verdict {
 	for _, u := range r.Untried {
-		wasTried := slices.ContainsFunc(runs, func(other *result.Result) bool { return slices.Contains(other.Tried, u.Name) })
+		wasTried := slices.ContainsFunc(runs, func(other *result.Result) bool {
+			return slices.Contains(other.Tried, u.Name) || (u.Name == expectation && other.Checks[0].Verdict == check.Passed)
+		})
 		if r.Verdict == check.Passed && !wasTried && (len(runs) > 1 || !u.Drawn) {
 			return check.Inconclusive
 		}

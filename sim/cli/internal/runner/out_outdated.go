@@ -37,14 +37,15 @@ type source struct {
 	FromOut string `json:"from_out"` // relative to --out, or "" if that is unknown
 }
 
-// markOutdated marks the earlier results that this command supersedes: those of scenarios that are gone from its
-// directories, and those that its tasks are about to replace. The latter keep the mark if the command ends early.
+// markOutdated marks the earlier results that this command supersedes: those of scenarios in its directories that
+// are gone or were edited, and those that its tasks are about to replace. The latter keep the mark if the
+// command ends early.
 func (r *Runner) markOutdated(tasks []campaign.Task) error {
 	if r.Out == "" {
 		return nil
 	}
-	if err := r.markGone(); err != nil {
-		return fmt.Errorf("--out %s: cannot mark the results of deleted scenarios as outdated: %w", r.Out, err)
+	if err := r.markChanged(); err != nil {
+		return fmt.Errorf("--out %s: cannot mark the results of changed scenarios as outdated: %w", r.Out, err)
 	}
 	for _, t := range tasks {
 		for _, folder := range foldersOf(t) {
@@ -54,7 +55,7 @@ func (r *Runner) markOutdated(tasks []campaign.Task) error {
 	return nil
 }
 
-func (r *Runner) markGone() error {
+func (r *Runner) markChanged() error {
 	if len(r.Search.Dirs) == 0 {
 		return nil
 	}
@@ -63,20 +64,20 @@ func (r *Runner) markGone() error {
 		return err
 	}
 
-	var gone []string
+	var changed []string
 	for _, folder := range slices.Concat(plain, compared) {
 		s, wasFound := sourceOf(folder)
-		if !wasFound || !r.isGone(s) || campaign.IsOutdated(folder) {
+		if !wasFound || (!r.isGone(s) && !r.wasEdited(folder, s)) || campaign.IsOutdated(folder) {
 			continue
 		}
 		if err := campaign.MarkOutdated(folder); err != nil {
 			return err
 		}
-		gone = append(gone, s.Given)
+		changed = append(changed, s.Given)
 	}
-	if len(gone) > 0 {
-		safetext.Printf(r.Stderr, "note: %s has %s of scenarios that are gone, such as %s; wlmsim diff now takes those as missing",
-			r.Out, english.Count(len(gone), "result"), gone[0])
+	if len(changed) > 0 {
+		safetext.Printf(r.Stderr, "note: %s has %s of scenarios that are gone or were edited, such as %s; wlmsim diff now takes those as missing",
+			r.Out, english.Count(len(changed), "result"), changed[0])
 	}
 	return nil
 }
@@ -98,6 +99,16 @@ func (r *Runner) isGone(s source) bool {
 	return wasSearched
 }
 
+// wasEdited reports whether this command's search has found another version of the scenario of the run in a folder.
+func (r *Runner) wasEdited(folder string, s source) bool {
+	snapshot := r.Snapshots[s.Given]
+	if snapshot == nil || !r.Search.Found[s.Given] {
+		return false
+	}
+	stored, ok := resultIn(folder)
+	return ok && stored.Digest != "" && stored.Digest != snapshot.Digest()
+}
+
 // sourceOf returns the scenario file of the run in a folder, if a search has found that file. Releases up to 0.20.0
 // did not record that, so all their files count as found.
 func sourceOf(folder string) (s source, wasFound bool) {
@@ -109,16 +120,25 @@ func sourceOf(folder string) (s source, wasFound bool) {
 		return source{}, false
 	}
 
+	stored, ok := resultIn(folder)
+	if !ok {
+		return source{}, false
+	}
+	return source{Given: stored.File}, true
+}
+
+// resultIn returns the result in a run's folder, or false if it cannot be read.
+func resultIn(folder string) (*result.Result, bool) {
 	f, err := os.Open(filepath.Join(folder, campaign.ResultFile))
 	if err != nil {
-		return source{}, false
+		return nil, false
 	}
 	defer f.Close()
 	results, err := report.Read(f)
 	if err != nil || len(results) != 1 {
-		return source{}, false
+		return nil, false
 	}
-	return source{Given: results[0].File}, true
+	return results[0], true
 }
 
 // recordSources writes the [foundFile] of each result whose scenario a search has found, and removes that of the others.

@@ -55,13 +55,19 @@ func OwnVerdict(r *result.Result) check.Verdict {
 // ownChecks returns a new slice with the checks that the run itself has made.
 func ownChecks(r *result.Result) []result.Check {
 	return slices.DeleteFunc(slices.Clone(r.Checks), func(c result.Check) bool {
-		return slices.ContainsFunc(r.Untried, func(u result.Untried) bool { return c.Result == u.Check() })
+		return slices.ContainsFunc(r.Untried, func(u result.Untried) bool { return isCheckOf(c, u) })
 	})
 }
 
 // isWithheldFor reports whether r has been judged before, among runs of which none had tried u.
 func isWithheldFor(r *result.Result, u result.Untried) bool {
-	return slices.ContainsFunc(r.Checks, func(c result.Check) bool { return c.Result == u.Check() })
+	return slices.ContainsFunc(r.Checks, func(c result.Check) bool { return isCheckOf(c, u) })
+}
+
+// isCheckOf reports whether c is the check that [Judge] adds for u. It ignores the fields that reading a stored result
+// fills in.
+func isCheckOf(c result.Check, u result.Untried) bool {
+	return c.Verdict == check.Inconclusive && c.Name == u.Name && c.Line == u.Line && c.Message == u.Message
 }
 
 // withChecks returns a copy of r that has the given checks, and the verdict and summary that follow from them.

@@ -41,5 +41,5 @@ func (s *Status) noticeAfterTimeout() string {
 		return ""
 	}
 	timeout := time.Duration(s.SilenceTimeoutMs) * time.Millisecond
-	return fmt.Sprintf("the cluster takes about %.0f s to notice it", timeout.Seconds())
+	return fmt.Sprintf("the cluster takes about %.0f s to notice such a fault", timeout.Seconds())
 }

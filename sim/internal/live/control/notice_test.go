@@ -19,10 +19,10 @@ func TestFaultSaysWhenTheClusterNoticesIt(t *testing.T) {
 		request   control.Request
 		want      string
 	}{
-		{"pause", slow, "pause", control.Request{Node: "m1"}, "the cluster takes about 33 s to notice it"},
-		{"fast detection", fast, "pause", control.Request{Node: "m2"}, "the cluster takes about 5 s to notice it"},
+		{"pause", slow, "pause", control.Request{Node: "m1"}, "the cluster takes about 33 s to notice such a fault"},
+		{"fast detection", fast, "pause", control.Request{Node: "m2"}, "the cluster takes about 5 s to notice such a fault"},
 		{"pause of all", slow, "pause", control.Request{Node: "all"}, "no other node is running, so none will notice it"},
-		{"partition", slow, "partition", control.Request{Sides: [][]string{{"m3"}}}, "the cluster takes about 33 s to notice it"},
+		{"partition", slow, "partition", control.Request{Sides: [][]string{{"m3"}}}, "the cluster takes about 33 s to notice such a fault"},
 		{"partition of followers", slow, "partition", control.Request{Sides: [][]string{{"m2"}, {"m3"}}}, "the cluster will not notice it"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
