@@ -30,7 +30,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version: 1.27.3
+          go-version: 1.27.5
           cache-dependency-path: .wlmsim/go.sum
       - name: Build wlmsim
         run: make -C .wlmsim build

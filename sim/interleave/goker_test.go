@@ -56,7 +56,7 @@ func TestGoKer(t *testing.T) {
 	write := func(name, text string) {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}
-	write("go.mod", fmt.Sprintf("module goker\ngo 1.26.0\nrequire github.com/wlmsim/wlmsim v0.0.0\nreplace github.com/wlmsim/wlmsim => %q\n", root))
+	write("go.mod", fmt.Sprintf("module goker\ngo 1.27.0\nrequire github.com/wlmsim/wlmsim v0.0.0\nreplace github.com/wlmsim/wlmsim => %q\n", root))
 	write("go.sum", read(filepath.Join(root, "go.sum")))
 	write("driver_test.go", read("testdata/goker/driver_test.go"))
 	files, err := filepath.Glob(filepath.Join(tools.Root, "src/runtime/testdata/testgoroutineleakprofile/goker/*[0-9].go"))

@@ -5,9 +5,9 @@ import (
 	"runtime"
 	"runtime/debug"
 	"testing"
+	"testing/synctest"
 
 	"github.com/wlmsim/wlmsim/internal/goruntime/stackdump"
-	"github.com/wlmsim/wlmsim/internal/goruntime/unseeded"
 )
 
 // Run calls f in a new bubble and waits until all goroutines that f started have ended.
@@ -32,7 +32,7 @@ func Run(f func()) error {
 
 // Wait blocks until all other goroutines of the bubble are blocked, and only the caller or the clock could wake
 // them. It panics outside of a bubble, and if two goroutines of a bubble call it at the same time.
-func Wait() { unseeded.Wait() }
+func Wait() { synctest.Wait() }
 
 // ID returns the number of the caller's bubble, which stacks show as "synctest bubble
 // 3". It returns 0 outside of a bubble. It takes a few microseconds.
@@ -103,7 +103,7 @@ func kindOf(ended ending, refused any) Kind {
 func enter(main func()) (refused any) {
 	defer func() { refused = recover() }()
 	var t testing.T // the zero value works if main neither panics nor exits
-	unseeded.Test(&t, func(*testing.T) { main() })
+	synctest.Test(&t, func(*testing.T) { main() })
 	return nil
 }
 

@@ -3,10 +3,9 @@ package exclusiverun
 import (
 	"sync"
 	"testing"
+	"testing/synctest"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/wlmsim/wlmsim/internal/goruntime/unseeded"
 )
 
 func TestTurnExcludesOthersUntilItIsCleanedUp(t *testing.T) {
@@ -33,7 +32,7 @@ func TestHolderNeverWaitsForItself(t *testing.T) {
 	require.True(t, Take())
 	require.Panics(t, func() { Take() })
 	require.Panics(t, func() { Share() })
-	unseeded.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		require.False(t, Take())
 		End(func() { t.Error("a bubble ended the turn of its holder") })
 		Share()()

@@ -17,7 +17,7 @@ func atomics() layer {
 	declarations := func(times int) []edit { return []edit{{"\nfunc ", "\nfunc Wlmsim", times}} }
 	raceAssembly := []edit{{"sync∕atomic·", "sync∕atomic·Wlmsim", 58}}
 	return layer{map[string]string{"sync/atomic/wlmsim.go": hooksInAtomic + atomicFunctions()}, []source{
-		{"sync/atomic/doc.go", append(declarations(25), edit{"//go:linknamestd ", "//go:linknamestd Wlmsim", anyNumber})},
+		{"sync/atomic/doc.go", append(declarations(25), edit{"//go:linknamestd ", "//go:linknamestd Wlmsim", 3})},
 		{"sync/atomic/doc_32.go", declarations(14)},
 		{"sync/atomic/doc_64.go", declarations(14)},
 		{"sync/atomic/asm.s", []edit{{"\nTEXT ·", "\nTEXT ·Wlmsim", 36}}},

@@ -11,7 +11,7 @@ import (
 type edit struct {
 	anchor  string
 	becomes string
-	times   int // how often the anchor must occur in the file, or anyNumber
+	times   int // how often the anchor must occur in the file
 }
 
 // commentMark is a placeholder in edit.becomes, which [above] puts between the new statement and the anchor. If
@@ -38,10 +38,6 @@ func (e edit) applyTo(text string) string {
 	}
 	return head + statement + separator + e.anchor + tail
 }
-
-// anyNumber is the value of edit.times for an anchor that need not occur at all, because only some versions of Go
-// have it.
-const anyNumber = -1
 
 // source is a file of the toolchain, under GOROOT/src, with its edits.
 type source struct {

@@ -131,7 +131,7 @@ func apply(path, text string, edits []edit) (string, error) {
 	var errs []error
 	result := text
 	for _, e := range edits {
-		if got := strings.Count(text, e.anchor); got != e.times && e.times != anyNumber {
+		if got := strings.Count(text, e.anchor); got != e.times {
 			errs = append(errs, &missingError{File: path, Text: e.anchor, Want: e.times, Got: got})
 			continue
 		}

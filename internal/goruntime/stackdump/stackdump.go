@@ -131,7 +131,7 @@ func (f frame) machinery() bool {
 func (f frame) waiting() bool {
 	prefixes := []string{
 		"runtime.", "sync.", "sync/atomic.", "time.", "internal/", "testing/synctest.",
-		"github.com/wlmsim/wlmsim/internal/preempt", "github.com/wlmsim/wlmsim/internal/goruntime/unseeded.",
+		"github.com/wlmsim/wlmsim/internal/preempt",
 	}
 	for _, prefix := range prefixes {
 		if strings.HasPrefix(f.function, prefix) {

@@ -8,13 +8,13 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	unseeded "testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/internal/goruntime/exact"
 	"github.com/wlmsim/wlmsim/internal/goruntime/synctest"
-	"github.com/wlmsim/wlmsim/internal/goruntime/unseeded"
 )
 
 // printSchedule prints a line with the order in which equal timers fire, and a random number.

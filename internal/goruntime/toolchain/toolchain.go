@@ -15,16 +15,13 @@ import (
 )
 
 // Supported is a value of GOTOOLCHAIN that the overlay is known to fit.
-const Supported = "go1.27.3"
-
-// alsoTested is another release of Go that the overlay is known to fit.
-const alsoTested = "go1.26.8"
+const Supported = "go1.27.5"
 
 // Toolchain is a Go installation to which the overlay can be applied. It is never in the module cache, because Go
 // allows no overlay on files there.
 type Toolchain struct {
 	Root    string // GOROOT
-	Version string // such as go1.26.8
+	Version string // such as go1.27.5
 	Copied  bool   // Root is a copy, which the go command on the PATH does not use
 	Overlay string // the path of the overlay file, which Patch sets
 	NoHooks error  // why the overlay lacks the hooks of package interleave; it wraps [ErrNoHooks]
@@ -146,13 +143,13 @@ func (t *Toolchain) Diagnose(ctx context.Context, dir string) (retry bool, err e
 }
 
 // PatchForTests is like [Toolchain.Patch], for callers that need the hooks of package interleave, and cannot call
-// [Toolchain.Diagnose] after a failed build. For a release of Go that has not been tested, it compiles the hooks
+// [Toolchain.Diagnose] after a failed build. For any release of Go but [Supported], it compiles the hooks
 // at once. If the error is [ErrNoHooks], t.Overlay still works for the deterministic build.
 func (t *Toolchain) PatchForTests(ctx context.Context, dir string) error {
 	if err := t.Patch(dir); err != nil {
 		return err
 	}
-	if t.NoHooks != nil || t.Version == Supported || t.Version == alsoTested {
+	if t.NoHooks != nil || t.Version == Supported {
 		return t.NoHooks
 	}
 	out, buildErr := t.TestCommand(ctx, "build", "sync", "context", "os").CombinedOutput()

@@ -89,7 +89,7 @@ func TestHooksThatDoNotFitLeaveExactSeeds(t *testing.T) {
 
 	// The anchors of a newer Go fit, but this one has no compiler.
 	newer := edited(t, "", "", "")
-	newer.Version = "go1.26.99"
+	newer.Version = "go1.27.99"
 	err = newer.PatchForTests(t.Context(), t.TempDir())
 	require.ErrorIs(t, err, toolchain.ErrNoHooks)
 	require.ErrorContains(t, err, "compile the hooks")
@@ -120,10 +120,10 @@ func TestWorkspaceIsForeignUnlessItUsesTheClone(t *testing.T) {
 	for use, foreign := range map[string]bool{".": true, "./service": true, "./clone": false} {
 		dir := t.TempDir()
 		require.NoError(t, os.CopyFS(dir, fstest.MapFS{
-			"go.work":                  {Data: []byte("go 1.26\nuse " + use)},
-			"go.mod":                   {Data: []byte("module example.com/root\ngo 1.26")},
-			"service/go.mod":           {Data: []byte("module example.com/service\ngo 1.26")},
-			"clone/go.mod":             {Data: []byte("module example.com/wlmsim\ngo 1.26")},
+			"go.work":                  {Data: []byte("go 1.27\nuse " + use)},
+			"go.mod":                   {Data: []byte("module example.com/root\ngo 1.27")},
+			"service/go.mod":           {Data: []byte("module example.com/service\ngo 1.27")},
+			"clone/go.mod":             {Data: []byte("module example.com/wlmsim\ngo 1.27")},
 			"clone/cmd/wlmsim/main.go": {Data: []byte("package main")},
 		}))
 		source, err := toolchain.Checkout(filepath.Join(dir, "clone"))

@@ -31,10 +31,10 @@ func TestMakeBuildIgnoresOnlyAWorkspaceWithoutTheClone(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			dir := t.TempDir()
 			require.NoError(t, os.CopyFS(dir, fstest.MapFS{
-				"go.work":          {Data: []byte("go 1.26\n" + row.use)},
-				"go.mod":           {Data: []byte("module example.com/root\ngo 1.26")},
-				"service/go.mod":   {Data: []byte("module example.com/service\ngo 1.26")},
-				".wlmsim/go.mod":   {Data: []byte("module example.com/wlmsim\ngo 1.26")},
+				"go.work":          {Data: []byte("go 1.27\n" + row.use)},
+				"go.mod":           {Data: []byte("module example.com/root\ngo 1.27")},
+				"service/go.mod":   {Data: []byte("module example.com/service\ngo 1.27")},
+				".wlmsim/go.mod":   {Data: []byte("module example.com/wlmsim\ngo 1.27")},
 				".wlmsim/doc.go":   {Data: []byte("package wlmsim")},
 				".wlmsim/Makefile": {Data: makefile},
 
