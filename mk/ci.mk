@@ -1,6 +1,6 @@
 ## Mostly for CI
 
-# compat, lint-scripts, real-responses, soak and test-hosts need them.
+# compat, lint-scripts, soak and test-hosts need them.
 packages: ## installs the Debian packages for tests; needs root
 	.ci/packages
 

@@ -33,7 +33,7 @@ func TestOpenSearchThatCannotStartIsAnErrorInReportsForCI(t *testing.T) {
 	require.NoError(t, os.Mkdir(filepath.Join(dir, "bin"), 0o777))
 	writeFiles(t, dir, map[string]string{
 		"opensearch-3.9.0.jar": emptyZip, "lucene-core-1.jar": "", "log4j-core-1.jar": "", "transport-netty4-1.jar": "",
-		"release": `JAVA_VERSION="21"`, "bin/javac": "", "bin/java": "",
+		"release": `JAVA_VERSION="25"`, "bin/javac": "", "bin/java": "",
 		"a.yaml": "steps: [{at: 1s, search: s}]",
 	})
 	t.Setenv("JAVA_HOME", dir)

@@ -13,8 +13,8 @@ import (
 	"strings"
 )
 
-// minJava is the oldest version of Java that OpenSearch 3 runs on.
-const minJava = 21
+// minJava is the oldest version of Java for which the sources in the directory java are written.
+const minJava = 25
 
 // jdkFolders are the places where the systems and the usual tools install JDKs.
 var jdkFolders = []string{
@@ -30,7 +30,7 @@ var jdkFolders = []string{
 // ErrNoJDK is the error of [Start] if there is no JDK that is new enough.
 var ErrNoJDK = errors.New("no JDK")
 
-// FindJDK returns the directory of a JDK that is new enough for OpenSearch. It tries JAVA_HOME first, then the JDK
+// FindJDK returns the directory of a JDK that is new enough. It tries JAVA_HOME first, then the JDK
 // of the javac in PATH, and then the usual installation directories, newest version first. If none has such a JDK,
 // the error wraps [ErrNoJDK].
 func FindJDK() (string, error) {
@@ -69,7 +69,7 @@ func FindJDK() (string, error) {
 	if len(old) > 0 {
 		found = ", not " + strings.Join(slices.Compact(old), " or ")
 	}
-	return "", fmt.Errorf("%w: OpenSearch needs version %d or newer%s: install one, or set JAVA_HOME to its directory",
+	return "", fmt.Errorf("%w: wlmsim runs OpenSearch on version %d or newer%s: install one, or set JAVA_HOME to its directory",
 		ErrNoJDK, minJava, found)
 }
 

@@ -29,9 +29,9 @@ type searchFunc func(t *testing.T, mode string, urls []string) string
 // The official clients behave as the table in docs/clients.md says, and the code on that page runs.
 func TestOfficialClientsBehaveAsDocumented(t *testing.T) {
 	for name, prepare := range map[string]func(*testing.T) searchFunc{
-		"opensearch-py 3.2.0": pythonClient, "npm 3.9.0": javascriptClient, "opensearch-java 3.9.0": javaClient,
-		"opensearch-go v4.8.1": func(*testing.T) searchFunc { return searchWithGoV4 },
-		"opensearch-go v5.0.1": func(t *testing.T) searchFunc {
+		"opensearch-py 3.2.0": pythonClient, "npm 3.10.0": javascriptClient, "opensearch-java 3.11.1": javaClient,
+		"opensearch-go v4.8.3": func(*testing.T) searchFunc { return searchWithGoV4 },
+		"opensearch-go v5.2.3": func(t *testing.T) searchFunc {
 			requireCodeInManual(t, "start_test.go", "policy_test.go")
 			return searchWithGoV5
 		},
@@ -108,7 +108,7 @@ func javascriptClient(t *testing.T) searchFunc {
 func javaClient(t *testing.T) searchFunc {
 	dir := t.TempDir()
 	path := dir + string(os.PathListSeparator) + filepath.Join(dir, "*")
-	commandOutput(t, "mvn", "-q", "-f", "java/pom.xml", "dependency:copy-dependencies", "-DoutputDirectory="+dir)
+	commandOutput(t, "mvn", "-q", "-f", "java/pom.xml", "enforcer:enforce", "dependency:copy-dependencies", "-DoutputDirectory="+dir)
 	commandOutput(t, "javac", "-cp", path, "-d", dir, "java/Start.java", "java/Policy.java", "java/Measure.java")
 	return externalClient(t, "Start", "Measure", "java", "-cp", path)
 }
