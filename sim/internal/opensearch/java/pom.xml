@@ -5,7 +5,7 @@
   <artifactId>real</artifactId>
   <version>1</version>
   <properties>
-    <opensearch>3.9.0</opensearch>
+    <opensearch>3.10.1</opensearch>
   </properties>
   <dependencies>
     <dependency>
@@ -21,6 +21,7 @@
     <dependency>
       <groupId>org.apache.logging.log4j</groupId>
       <artifactId>log4j-core</artifactId>
+      <!-- This must be the version of log4j-api that OpenSearch requires. -->
       <version>2.25.5</version>
     </dependency>
   </dependencies>
