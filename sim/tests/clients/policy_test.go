@@ -8,7 +8,7 @@ import (
 )
 
 func patiently(config *opensearch.Config) {
-	config.DiscoverNodesOnStart = new(false) // after which v5.0.1 would not retry
+	config.DiscoverNodesOnStart = new(false) // after which v5.2.3 would not retry
 	config.RetryOnStatus, config.MaxRetries = []int{429, 502, 503, 504}, 4
 	config.RetryBackoff = func(attempt int) time.Duration {
 		least := 50 * time.Millisecond << attempt
