@@ -57,6 +57,6 @@ func (l *limiterCalls) report(t testing.TB) {
 			"\nevery schedule that ran left some node's limiter unused, and FailOnWarning is set; " +
 			"if the limit comes from an update, wait for it or raise Options.Schedules")
 	case l.all.called < l.all.created:
-		warn(t, gotest.UnusedLimiter)
+		gotest.Warn(t, gotest.UnusedLimiter)
 	}
 }

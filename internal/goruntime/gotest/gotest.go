@@ -1,6 +1,7 @@
 package gotest
 
 import (
+	"fmt"
 	"go/token"
 	"os"
 	"path"
@@ -84,6 +85,16 @@ type Warning struct {
 
 // String returns the text.
 func (w Warning) String() string { return w.Text }
+
+// Warn logs a warning. Without -v, go test hides the log of a passing test, so Warn then also writes to
+// standard error. That output is visible if go test is run without package arguments.
+func Warn(t testing.TB, warning string) {
+	t.Helper()
+	t.Log("warning: " + warning)
+	if !testing.Verbose() {
+		fmt.Fprintf(os.Stderr, "%s: warning: %s\n", t.Name(), warning)
+	}
+}
 
 // LimiterUse marks an argument of a test's Logf as saying whether a schedule has called a node's limiter. A single
 // schedule may well not call it, so package interleave waits until all schedules have run before it warns of an

@@ -131,6 +131,7 @@ func (sc *scenarioCluster) facts(took time.Duration, unsettled error) *check.Fac
 // invariant checks.
 func countersOf(inc *incarnation) check.Incarnation {
 	stats, err := inc.node.Throttle().Stats(nil)
+	orphans, _ := inc.orphans.orphans()
 	return check.Incarnation{
 		Node:          inc.m.name,
 		Number:        inc.number,
@@ -142,5 +143,6 @@ func countersOf(inc *incarnation) check.Incarnation {
 		StatsErr:      err,
 		Outcomes:      inc.node.Coordinator().Outcomes(),
 		IdleBuckets:   inc.idleBuckets,
+		Orphans:       orphans,
 	}
 }

@@ -129,6 +129,7 @@ type incarnation struct {
 
 	panicked atomic.Bool     // The node has recovered from a panic.
 	limiter  *watchedLimiter // limiter wraps the limiter that a test supplied through [Options.Plugin], or is nil.
+	orphans  orphanage       // orphans wraps limiter, and keeps its permits if the node is killed.
 	// pluginListeners has the names of the listeners that a test supplied.
 	pluginListeners []string
 	// idleBuckets says how many permits each bucket of a test's own limiter granted after the last

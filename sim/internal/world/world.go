@@ -136,6 +136,9 @@ func (w *world) resolve(name string) ([]*member, error) {
 // tearDown disconnects the clients, stops all nodes and the network, and waits for their
 // goroutines.
 func (w *world) tearDown() error {
+	if w.options.Plugin != nil && !w.mode.standalone {
+		defer w.releaseOrphansIfAwaited()
+	}
 	if w.mode.body != nil {
 		w.tornDownAt.Store(int64(w.player.Now()))
 	}

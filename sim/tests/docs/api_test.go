@@ -23,7 +23,7 @@ var documentedAPI = map[string]string{
 	"sim/interleave": ``,
 	"sim/simtest":    ``,
 	"applier":        `type Listener `,
-	"wlm":            `type (Limiter|Bucket) `,
+	"wlm":            `type (Limiter|Bucket|Principal) |func PrincipalFrom\(`,
 	"sim/check":      `type LimiterStats |func \(\w+ \*?LimiterStats\)`,
 	"sim/netsim":     `type Faults |func \(\w+ \*Network\)`,
 	"sim/node":       `func \(\w+ \*Node\)`,

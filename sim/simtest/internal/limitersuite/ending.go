@@ -1,0 +1,170 @@
+package limitersuite
+
+import (
+	"slices"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/sim/internal/limiterjudge"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+const (
+	// maxProbed is how many buckets the ending fills, and how many permits of each must recover.
+	maxProbed = 8
+	// maxIdleWait is how long a limiter that holds permits back may let a search wait while nothing runs.
+	maxIdleWait = time.Hour
+	// timePerRelease is how long a limiter's worker may take for each release of a backlog.
+	timePerRelease = 20 * time.Millisecond
+)
+
+// finish plays the ending that all cases share. It makes a wrong count or a forgotten waiter visible.
+func (d *driver) finish() {
+	if d.holdsBack {
+		d.watchIdleWaiter()
+	}
+	// A count that was dropped while group g had no limit shows only when it has one again.
+	if d.latest.Mode() != cluster.Enabled {
+		d.act("enable")
+	}
+	d.act("create")
+	if limitOf(d.latest, d.latest.GroupNamed("g").ID) == 0 {
+		d.act("limit:1")
+	}
+	d.pause(time.Minute, d.updates[len(d.updates)-1].isNotified)
+	d.sleep(quiet)
+	if d.crashed.happened() {
+		d.checkRecovery(ruleRestart)
+		d.sleep(quiet)
+	}
+
+	if d.holdsBack && d.pick(running, "") == nil {
+		d.drain() // A new search could wake a forgotten waiter, and so hide the bug.
+	}
+	d.fill()
+	d.drain()
+	d.wait(quiet + time.Duration(d.backlog())*timePerRelease)
+	if d.holdsBack {
+		d.checkRecovery(ruleReturns)
+	}
+	d.idle = d.now()
+	extra := d.fill()
+	if !d.holdsBack { // If more than the extra searches wait, a permit may be lost.
+		d.pause(quiet, func() bool { return d.count(waiting) <= extra && !d.slow })
+	}
+	d.cancelAll()
+	if d.slow {
+		d.sleep(quiet) // Let the last releases reach a store that outlives the case.
+	}
+}
+
+// backlog returns how many releases a limiter's worker may have to catch up on. It is 0 for a small
+// case, for which [quiet] is enough.
+func (d *driver) backlog() (n int) {
+	for _, p := range d.probed() {
+		n += p.limit / 20 * 20
+	}
+	return n + len(d.calls)/100*20
+}
+
+// probed returns one search of each of the first buckets that the case has used, and that still have a limit.
+func (d *driver) probed() (calls []*call) {
+	for _, c := range append(slices.Clip(d.calls), &call{group: "g", user: "alice"}) {
+		b, limit := bucketOf(d.latest, c.group, c.user)
+		known := slices.ContainsFunc(calls, func(other *call) bool { return other.bucket == b })
+		if limit > 0 && !known && len(calls) < maxProbed {
+			calls = append(calls, &call{group: c.group, user: c.user, bucket: b, limit: limit})
+		}
+	}
+	return calls
+}
+
+// fill requests the free permits of each bucket, and one more. It returns the number of buckets.
+func (d *driver) fill() int {
+	probed := d.probed()
+	for _, p := range probed {
+		for range max(p.limit-d.open(p.bucket), 0) + 1 {
+			d.search("search", p.group, p.user, nil)
+		}
+	}
+	time.Sleep(tick)
+	return len(probed)
+}
+
+// drain ends all searches, and lets those that wait have their turns.
+func (d *driver) drain() {
+	d.draining.Store(true)
+	defer d.draining.Store(false)
+	for d.pick(running, "") != nil {
+		d.act("end")
+	}
+	patience := 2 * quiet
+	if d.holdsBack {
+		patience = maxIdleWait
+	}
+	if stuck := d.awaitEnds(patience); stuck > time.Minute && d.count(waiting) > 0 {
+		d.fail(d.now(), ruleWakes, "%v still waits, although no permit has been held for %v", d.pick(waiting, ""), stuck)
+	}
+	d.cancelAll()
+}
+
+// awaitEnds waits until all searches have ended. If nothing happens for up to patience, it gives up, and returns
+// for how long nothing has happened.
+func (d *driver) awaitEnds(patience time.Duration) (stuck time.Duration) {
+	for d.open(wlm.Bucket{}) > 0 {
+		before := d.eventCount()
+		progressed := func() bool { return d.eventCount() > before || d.open(wlm.Bucket{}) == 0 }
+		waited := d.pause(patience, progressed)
+		if !progressed() {
+			return waited
+		}
+	}
+	return 0
+}
+
+func (d *driver) cancelAll() {
+	for _, c := range d.calls {
+		if c.phase() != ended && !c.picked {
+			d.cancel(c)
+		}
+	}
+	d.awaitEnds(quiet)
+}
+
+// checkRecovery checks that each idle bucket grants its permits again if it is given time and a light load. It also
+// checks that two buckets with one permit each can be used together.
+func (d *driver) checkRecovery(broken rule) {
+	if d.open(wlm.Bucket{}) > 0 || d.broken != nil {
+		return
+	}
+	probed := d.probed()
+	for i, p := range probed {
+		slots := slices.Repeat([]*call{p}, min(p.limit, maxProbed))
+		got, want := d.reach(slots...), len(slots)
+		// A second limit is no leak, and a new limiter would have it too. But a limiter that grants at most one
+		// permit in five has a window that never grows.
+		if got < want && got > want/5 && d.holdsBack {
+			fresh := newDriver(d.t, d.suite)
+			fresh.latest = d.latest
+			fresh.start()
+			want = fresh.reach(slots...)
+		}
+		if got < want {
+			d.fail(d.now(), broken, "%s grants only %d of %d permits, even after a long time of light load", p.bucketName(), got, want)
+			return
+		}
+		if i > 0 && p.limit+probed[0].limit == 2 && d.reach(probed[0], p) < 2 {
+			d.fail(d.now(), ruleGrants, "%s gets no permit while %s holds one", p.bucketName(), probed[0].bucketName())
+			return
+		}
+	}
+}
+
+// reach returns how many of the searches can hold a permit together, if the limiter is treated patiently.
+func (d *driver) reach(searches ...*call) int {
+	var requests []limiterjudge.Request
+	for _, c := range searches {
+		requests = append(requests, limiterjudge.Request{Bucket: c.bucket, Limit: c.limit})
+	}
+	return limiterjudge.Reach(d.limiter, requests, func() bool { return d.scheduler.Steps() > maxScheduleSteps/2 })
+}

@@ -1,0 +1,101 @@
+package limitersuite
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+)
+
+// part is one subject of the suite.
+type part struct {
+	tries  string
+	steps  int        // steps is the budget, in steps of package interleave.
+	fixed  []testCase // The fixed cases run first, whatever the budget is.
+	words  string     // A generated case draws from words. A word that is repeated is drawn more often.
+	racing string     // If racing is set, each generated case ends in a race between two or three of these words.
+}
+
+const (
+	searchWords = "search search search:bob end end end:last "
+	cancelWords = "cancel cancel:last abort cancelled deadline timeout timer "
+	limitWords  = "limit:1 limit:1 limit:2 limit:3 limit:5 stale lag "
+	bucketWords = "search:bob search:Alice search:nobody other other "
+	groupWords  = "limit:0 limit:2 delete create by:username by:role by:group shared disable enable touch stale lag "
+)
+
+var parts = []part{
+	{tries: "load", steps: 60_000, fixed: []testCase{"limit:1"},
+		words: searchWords + "search end search+search end+end wait:3s"},
+	{tries: "cancellations and timeouts", steps: 100_000,
+		words: searchWords + cancelWords + "wait:3s"},
+	{tries: "several groups and users", steps: 80_000,
+		fixed: []testCase{"search other", "by:username search search:bob", "by:role search search:Alice"},
+		words: searchWords + bucketWords + "by:username cancel wait:3s"},
+	{tries: "changed limits", steps: 150_000,
+		words: searchWords + limitWords + limitWords + "cancel timeout wait:3s"},
+	{tries: "changed and deleted groups", steps: 150_000,
+		words: searchWords + "search other limit:1 cancel wait:3s " + groupWords},
+	{tries: "long searches", steps: 80_000,
+		words: searchWords + "other cancel timer wait:10s wait:2m wait:2h"},
+	{tries: "thousands of searches", fixed: []testCase{
+		"limit:20 search*50", "limit:300 search*300", "limit:1100 search*1100", "search search*300",
+		"limit:2 search search+end*1100", "limit:3 search*3 search+end*300", "limit:5 search*9 search+end*300",
+		"search search search+cancel*300 cancel wait:3s", "search search+timeout*300 cancel wait:3s",
+		"search cancelled*300", "search deadline*300",
+		"by:username search search:new*1100", "by:username search search:new+end:last*1100",
+	}},
+	{tries: "races between searches", steps: 500_000,
+		fixed: append([]testCase{
+			"race search+search", "limit:2 race search+search", "search race end+search", "limit:2 search*2 race end+end", "search race end+search+search",
+			"search search race end+search", "limit:2 search*4 race end+end", "limit:2 search race end+search",
+			"limit:2 search*2 end race end+timer", "search end wait:2h race search+other",
+		}, sweeps()...),
+		words: searchWords + "by:username other timer", racing: "search search search search:bob other end end end timer"},
+	{tries: "races with cancellations", steps: 500_000,
+		fixed: []testCase{
+			"search search race end+cancel", "search search race end+timeout", "search*3 race end+cancel", "search*3 race end+timeout",
+			"race search+cancel", "search race search+cancel", "search search race end+timer",
+		},
+		words: searchWords + "deadline cancel", racing: "search search end end end end cancel cancel " + cancelWords + "timeout"},
+	{tries: "races with updates", steps: 700_000,
+		fixed: []testCase{
+			"delete race create+search+search", "search race delete+end", "search race limit:2+search", "limit:2 search race limit:1+search+search",
+			"limit:2 search race end+limit:1", "search search race end+limit:2",
+		},
+		words:  searchWords + "limit:1 limit:3 limit:0 delete",
+		racing: "search search search search end end cancel timeout stale limit:1 limit:1 limit:2 limit:3 limit:0 delete create touch"},
+	{tries: "a crash", fixed: []testCase{"limit:2 search*3 wait:2s crash"}},
+}
+
+// sweeps returns cases in which a search meets the nth timer of an idle limiter. That may be the tick at which a
+// janitor removes the search's bucket.
+func sweeps() (cases []testCase) {
+	for _, n := range []int{0, 1, 2, 3, 4, 5, 6, 9, 10, 11, 12, 30, 60} {
+		cases = append(cases, testCase(fmt.Sprintf("search end timer*%d race search+timer", n)))
+	}
+	return cases
+}
+
+// generate returns a random case, which tends to be longer if size is higher. size is between 0 and 9.
+func (p part) generate(random *rand.Rand, size int) testCase {
+	draw := func(words string, n int) (drawn []string) {
+		all := strings.Fields(words)
+		for range n {
+			drawn = append(drawn, all[random.IntN(len(all))])
+		}
+		return drawn
+	}
+	limit := []int{1, 1, 1, 2, 2, 2, 3, 5}[random.IntN(8)]
+	length := 1 + random.IntN(4+2*size)
+	if p.racing != "" {
+		limit, length = min(limit, 3), random.IntN(2+size/4)
+	}
+	moments := []string{fmt.Sprint("limit:", limit)}
+	moments = append(moments, draw("search", random.IntN(limit+3))...)
+	moments = append(moments, draw(p.words, length)...)
+	if p.racing != "" {
+		moments = append(moments, raceMoment, strings.Join(slices.Sorted(slices.Values(draw(p.racing, 2+random.IntN(2)))), "+"))
+	}
+	return testCase(strings.Join(moments, " "))
+}

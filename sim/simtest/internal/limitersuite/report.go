@@ -1,0 +1,98 @@
+package limitersuite
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/internal/goruntime/gotest"
+)
+
+// maxTimelineRows limits the events that a report shows.
+const maxTimelineRows = 24
+
+// fail ends the test with the report of a failed case: the broken rule, the events, and the command that replays them.
+func (s *suite) fail(c testCase, f *gotest.CaseFailure) {
+	s.cases.Helper()
+	mark := f.Mark
+	if mark == nil { // The schedule hangs, so it is still the current one.
+		mark = s.mark()
+	}
+	at := mark.(position)
+
+	paragraphs := slices.Concat([]string{fmt.Sprintf("%v\n%s", ruleSurvives, f.Text)}, f.Hints)
+	if v := at.ledger.broken; v != nil && f.Asserted {
+		paragraphs, at.events = []string{at.ledger.explain(v)}, v.when.order
+	}
+	if timeline := at.ledger.timeline(at.events); timeline != "" {
+		paragraphs = append(paragraphs, timeline)
+	}
+	if f.Table != "" {
+		paragraphs = append(paragraphs, "the failure needs this order of steps:\n"+f.Table)
+	}
+	s.cases.Fatalf("%s\n\nreplay: %s='%s' %s", strings.Join(paragraphs, "\n\n"), CaseVariable, c, f.Replay)
+}
+
+func (l *ledger) explain(v *violation) string {
+	lines := []string{v.rule.String(), v.detail}
+	hadRoom := v.rule == ruleGrants || v.rule == ruleWakes
+	if hadRoom && l.withheldWhenIdle {
+		lines = append(lines, "That still happened after all searches had ended, so a permit may be lost or miscounted.")
+	}
+	if !l.holdsBack && (hadRoom || v.rule == ruleReturns || v.rule == ruleQueues) {
+		lines = append(lines, "A limiter that holds permits back on purpose needs LimiterOptions.HoldsBack.")
+	}
+	return strings.Join(lines, "\n")
+}
+
+// timeline describes the given number of events, from the first on.
+func (l *ledger) timeline(events int) string {
+	type row struct {
+		stamp
+		text string
+	}
+	var rows []row
+	shown := func(s stamp) bool { return s.happened() && s.order <= events }
+	follows := func(s, earlier stamp) bool { return shown(s) && s.order == earlier.order+1 && s.at == earlier.at }
+	add := func(s stamp, format string, args ...any) {
+		if shown(s) {
+			rows = append(rows, row{s, fmt.Sprintf(format, args...)})
+		}
+	}
+
+	add(l.crashed, "the node crashes")
+	for _, u := range l.updates {
+		add(u.published, "%s", u.what)
+		if !follows(u.notified, u.published) {
+			add(u.notified, "the listeners have learned that %s", u.what)
+		}
+	}
+	for _, c := range l.calls {
+		request := fmt.Sprintf("%v calls Acquire for %s with limit %d", c, c.bucketName(), c.limit)
+		if c.deadline > 0 {
+			request += fmt.Sprint(" and a deadline at ", c.deadline)
+		}
+		result := "gets no permit"
+		if c.granted {
+			result = "gets a permit"
+		}
+		if follows(c.returned, c.began) {
+			add(c.returned, "%s, and %s", request, result)
+		} else {
+			add(c.began, "%s", request)
+			add(c.returned, "%v %s", c, result)
+		}
+		add(c.cancelled, "%v is cancelled", c)
+		add(c.releasing, "%v releases its permit", c)
+	}
+	slices.SortFunc(rows, func(a, b row) int { return a.order - b.order })
+
+	var lines []string
+	for _, r := range rows {
+		lines = append(lines, fmt.Sprintf("%10v  %s", r.at, r.text))
+	}
+	if omitted := len(lines) - maxTimelineRows; omitted > 1 {
+		lines = slices.Replace(lines, maxTimelineRows/2, maxTimelineRows/2+omitted, fmt.Sprintf("%10s  %d more events", "…", omitted))
+	}
+	return strings.Join(lines, "\n")
+}

@@ -1,0 +1,86 @@
+package limitersuite
+
+import (
+	"strings"
+	"time"
+
+	"github.com/wlmsim/wlmsim/internal/goruntime/gotest"
+	"github.com/wlmsim/wlmsim/sim/interleave"
+)
+
+// A fast ticker would hide races in two ways. Each schedule has pauses of a second or more, so its ticks would use
+// up the budget. And it would always be the next timer, so no case could meet a slower one, such as a janitor's.
+//
+// So a race is first explored in a hurry: the tickers are suspended for the middle of each long pause. That can fail
+// a sound limiter, so a failure counts only if it recurs without the hurry.
+
+const (
+	// minTicksPerSecond is the rate from which a ticker counts as fast.
+	minTicksPerSecond = 40
+	// confirmingWork bounds the steps of the exploration that confirms a failure.
+	confirmingWork = 2_000_000
+	// stepsPerTick is about how many steps one tick takes.
+	stepsPerTick = 4
+)
+
+// exploreBesideTickers is like [suite.explore], but hurries if that helps.
+func (s *suite) exploreBesideTickers(c testCase) *gotest.CaseFailure {
+	s.cases.Helper()
+	if !s.hurries || !c.races() {
+		return s.explore(c, false, maxCaseWork)
+	}
+	if s.explore(c, true, maxCaseWork) == nil {
+		return nil
+	}
+	s.hurries = false // Either the suite ends now, or the limiter needs all its ticks.
+	return s.explore(c, false, confirmingWork)
+}
+
+// withSlowTimers returns a variant of a race that meets the limiter's slower timers instead of its fast tickers.
+func (s *suite) withSlowTimers(c testCase) (variant testCase, ok bool) {
+	if !s.hurries || !c.races() || !strings.Contains(string(c), "timer") || strings.Contains(string(c), "slow_timer") {
+		return "", false
+	}
+	return testCase(strings.ReplaceAll(string(c), "timer", "slow_timer")), true
+}
+
+// tickPeriod returns a time in which each fast ticker ticks, or 0 if there is none.
+func (h *habits) tickPeriod() (longest time.Duration) {
+	for _, t := range h.tickers {
+		longest = max(longest, time.Second/time.Duration(t.Wakes-1))
+	}
+	return longest
+}
+
+// sleep lets time pass. In a hurry, the fast tickers run only at its beginning and at its end.
+func (d *driver) sleep(length time.Duration) {
+	awake := 2 * d.tickPeriod()
+	if !d.hurried || length <= 3*awake {
+		time.Sleep(length)
+		return
+	}
+	time.Sleep(awake)
+	d.scheduler.Suspend(d.tickers)
+	time.Sleep(length - 2*awake)
+	d.scheduler.Suspend(nil)
+	time.Sleep(awake)
+}
+
+// awaitSlowTimer sleeps until the next timer that is not a fast ticker. It sleeps only until the next tick if there
+// is no such timer, or if the ticks until then would be too many for a run without hurry.
+func (d *driver) awaitSlowTimer() {
+	interleave.Setup(func() {
+		d.scheduler.Suspend(d.tickers)
+		time.Sleep(d.tickPeriod())
+	})
+	next := d.scheduler.NextTimer()
+	interleave.Setup(func() { d.scheduler.Suspend(nil) })
+
+	ticks := int((time.Since(d.began) + next) / max(d.tickPeriod(), 1))
+	if next == 0 || ticks*len(d.tickers)*stepsPerTick > maxScheduleSteps/4 {
+		time.Sleep(d.scheduler.NextTimer())
+		return
+	}
+	interleave.Setup(func() { d.sleep(next - 1) })
+	time.Sleep(1)
+}
