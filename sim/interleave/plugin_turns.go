@@ -29,9 +29,9 @@ func (x *execution) isPluginsTurn() bool {
 // runForFree is like [execution.run], but the step counts neither towards Options.MaxSteps nor towards firing a
 // timer. Nor do the entries that its selects add to x.steps.
 func (x *execution) runForFree(s step) {
-	counted, busy, before := x.countedSteps(), x.clock.busySteps, len(x.steps)
+	uncounted, busy, before := x.uncounted, x.clock.busySteps, len(x.steps)
 	x.run(s)
-	x.uncounted = len(x.steps) - counted
+	x.uncounted = uncounted + len(x.steps) - before
 	x.clock.busySteps = busy
 	x.pluginTurnSteps += len(x.steps) - before
 }

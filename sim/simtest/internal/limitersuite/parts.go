@@ -12,6 +12,7 @@ type part struct {
 	tries  string
 	steps  int        // steps is the budget, in steps of package interleave.
 	fixed  []testCase // The fixed cases run first, whatever the budget is.
+	large  []testCase // These are fixed too, but run after the earlier parts.
 	words  string     // A generated case draws from words. A word that is repeated is drawn more often.
 	racing string     // If racing is set, each generated case ends in a race between two or three of these words.
 }
@@ -38,7 +39,7 @@ var parts = []part{
 		words: searchWords + "search other limit:1 cancel wait:3s " + groupWords},
 	{tries: "long searches", steps: 80_000,
 		words: searchWords + "other cancel timer wait:10s wait:2m wait:2h"},
-	{tries: "thousands of searches", fixed: []testCase{
+	{tries: "thousands of searches", large: []testCase{
 		"limit:20 search*50", "limit:300 search*300", "limit:1100 search*1100", "search search*300",
 		"limit:2 search search+end*1100", "limit:3 search*3 search+end*300", "limit:5 search*9 search+end*300",
 		"search search search+cancel*300 cancel wait:3s", "search search+timeout*300 cancel wait:3s",
@@ -47,8 +48,8 @@ var parts = []part{
 	}},
 	{tries: "races between searches", steps: 500_000,
 		fixed: append([]testCase{
-			"race search+search", "limit:2 race search+search", "search race end+search", "limit:2 search*2 race end+end", "search race end+search+search",
-			"search search race end+search", "limit:2 search*4 race end+end", "limit:2 search race end+search",
+			"race search+search", "limit:2 race search+search", "search race end+search", "limit:2 search*2 race end+end",
+			"search race end+search+search", "search search race end+search", "limit:2 search*4 race end+end", "limit:2 search race end+search",
 			"limit:2 search*2 end race end+timer", "search end wait:2h race search+other",
 		}, sweeps()...),
 		words: searchWords + "by:username other timer", racing: "search search search search:bob other end end end timer"},

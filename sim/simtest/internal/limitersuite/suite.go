@@ -71,24 +71,35 @@ func Run(t testing.TB, c Config) {
 		gotest.Warn(t, "only the case in "+CaseVariable+" has run, and it passes: unset that variable to run the whole suite")
 		return
 	}
-	for i, p := range parts {
-		s.run(p, rand.New(rand.NewPCG(c.Seed, uint64(i))))
-	}
+	s.runParts()
 	for _, warning := range slices.Concat(s.warnings, s.cases.SourceWarnings()) {
 		gotest.Warn(t, warning)
 	}
 	t.Log(s.summary())
 }
 
-// run tries the fixed cases of a part, and then generated ones until its budget is used up.
-func (s *suite) run(p part, random *rand.Rand) {
+// runParts tries the fixed cases of each part, and generates more until the part has used up its budget. The small
+// fixed cases of all parts come first, because their failures are the easiest to read.
+func (s *suite) runParts() {
 	s.cases.Helper()
-	start, budget := s.steps, float64(p.steps)*cmp.Or(s.Effort, 1)
-	for _, c := range p.fixed {
-		s.try(c)
+	spent := make([]int, len(parts))
+	try := func(part int, cases ...testCase) {
+		s.cases.Helper()
+		before := s.steps
+		for _, c := range cases {
+			s.try(c)
+		}
+		spent[part] += s.steps - before
 	}
-	for float64(s.steps-start) < budget {
-		s.try(p.generate(random, int(10*float64(s.steps-start)/budget)))
+	for i, p := range parts {
+		try(i, p.fixed...)
+	}
+	for i, p := range parts {
+		try(i, p.large...)
+		random, budget := rand.New(rand.NewPCG(s.Seed, uint64(i))), float64(p.steps)*cmp.Or(s.Effort, 1)
+		for float64(spent[i]) < budget {
+			try(i, p.generate(random, int(10*float64(spent[i])/budget)))
+		}
 	}
 }
 
