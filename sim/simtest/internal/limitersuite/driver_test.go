@@ -102,7 +102,7 @@ groups: {g: {node_limit: 1}}`}, func(c *simtest.Cluster) {
 		search("", moment)
 		update("put_group: g, by: role")
 		fifth := search("bob", time.Minute)
-		update("put_group: g, node_limit: none, by: none")
+		update("put_group: g, node_limit: none")
 		search("alice", moment)
 		update("delete_group: g")
 		search("alice", moment)
