@@ -54,12 +54,8 @@ type driver struct {
 }
 
 func newDriver(t testing.TB, s *suite) *driver {
-	d := &driver{t: t, scheduler: t.(gotest.Scheduler), suite: s, latest: cluster.Empty()}
+	d := &driver{t: t, scheduler: t.(gotest.Scheduler), suite: s, latest: s.firstState}
 	d.began, d.habits, d.holdsBack = time.Now(), s.habits, s.HoldsBack
-	d.apply(&cluster.PutNode{Node: cluster.Node{Name: "m1", ID: "m1", Roles: []cluster.Role{cluster.Data}}})
-	d.apply(d.command("enable", ""))
-	d.apply(d.newGroup("h"))
-	d.apply(d.newGroup("g"))
 	return d
 }
 
@@ -206,7 +202,9 @@ func (d *driver) act(word string) {
 		d.cancel(d.pick(running, arg))
 	case "wait":
 		length, _ := time.ParseDuration(arg) // [testCase.validate] has checked it.
-		d.wait(length)
+		if d.wait(length) < length {
+			d.suite.shortenedWaits++
+		}
 	case "lag": // The listeners learn of the next update only after three more moments.
 		d.lagNext = true
 	case "crash":
@@ -225,16 +223,16 @@ func (d *driver) act(word string) {
 	}
 }
 
-// wait sleeps for the given time, or until it has taken too many steps.
-func (d *driver) wait(length time.Duration) {
+// wait sleeps for the given time, or until it has taken too many steps. It returns how long it slept.
+func (d *driver) wait(length time.Duration) time.Duration {
 	if d.hurried {
 		d.sleep(length)
-		return
+		return length
 	}
-	d.pause(length, func() bool { return false })
+	return d.pause(length, func() bool { return false })
 }
 
-// pause is like [driver.wait], but also ends when done reports true. It returns how long it slept.
+// pause is like [driver.wait], but also ends when done reports true.
 func (d *driver) pause(length time.Duration, done func() bool) time.Duration {
 	began, lastStep := time.Now(), d.scheduler.Steps()+maxPauseSteps
 	for nap := tick; time.Since(began) < length && !done(); nap *= 4 {

@@ -49,8 +49,13 @@ func (d *driver) finish() {
 	}
 	d.idle = d.now()
 	extra := d.fill()
-	if !d.holdsBack { // If more than the extra searches wait, a permit may be lost.
-		d.pause(quiet, func() bool { return d.count(waiting) <= extra && !d.slow })
+	if !d.holdsBack {
+		if d.slow {
+			d.sleep(quiet)
+		}
+		// If more than the extra searches wait, a permit may be lost. The judge excuses the last second before their
+		// cancellation, in which each of them may have held the permit.
+		d.pause(2*quiet, func() bool { return d.count(waiting) <= extra })
 	}
 	d.cancelAll()
 	if d.slow {

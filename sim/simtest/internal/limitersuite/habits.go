@@ -25,7 +25,7 @@ func (s *suite) learnHabits() {
 	case f == nil:
 	case s.current.misuse != nil:
 		s.cases.Fatalf("simtest: %v", s.current.misuse)
-	case f.Endless: // Other failures recur in a case, which explains them better.
+	case f.Endless || f.Unexplorable: // Other failures recur in a case, which explains them better.
 		s.fail("search search", f)
 	}
 	s.hurries = len(s.habits.tickers) > 0

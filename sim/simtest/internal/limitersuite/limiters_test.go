@@ -68,6 +68,8 @@ func (q *queue) Acquire(ctx context.Context, b wlm.Bucket, limit int) (func(), b
 		l.held++
 		q.mu.Unlock()
 		return release, true
+	case l.held >= limit && q.bug == "stays locked":
+		return nil, false
 	case l.places == 10 || l.held < limit:
 		q.mu.Unlock()
 		return nil, false
@@ -87,6 +89,27 @@ func (q *queue) Acquire(ctx context.Context, b wlm.Bucket, limit int) (func(), b
 	case <-time.After(time.Second):
 	}
 	return release, q.leave(l, w)
+}
+
+// polling lets its searches wait for ever. It looks for a free permit ten times a second.
+func polling(bug string) (plugin, simtest.LimiterOptions) {
+	return func(context.Context, string) simtest.Plugin {
+		counts := &swept{counts: map[wlm.Bucket]*int{}}
+		return simtest.Plugin{Limiter: limiterFunc(func(ctx context.Context, b wlm.Bucket, limit int) (func(), bool) {
+			for waited := false; ; waited = true {
+				if release, ok := counts.Acquire(ctx, b, limit); ok && waited && bug == "keeps the permit of a waiter" {
+					return func() {}, true
+				} else if ok {
+					return release, true
+				}
+				select {
+				case <-time.After(100 * time.Millisecond):
+				case <-ctx.Done():
+					return nil, false
+				}
+			}
+		})}
+	}, simtest.LimiterOptions{}
 }
 
 func (q *queue) relockIf(bug string) {

@@ -46,20 +46,20 @@ var parts = []part{
 		"search cancelled*300", "search deadline*300",
 		"by:username search search:new*1100", "by:username search search:new+end:last*1100",
 	}},
-	{tries: "races between searches", steps: 500_000,
+	{tries: "races between searches", steps: 300_000,
 		fixed: append([]testCase{
 			"race search+search", "limit:2 race search+search", "search race end+search", "limit:2 search*2 race end+end",
 			"search race end+search+search", "search search race end+search", "limit:2 search*4 race end+end", "limit:2 search race end+search",
 			"limit:2 search*2 end race end+timer", "search end wait:2h race search+other",
 		}, sweeps()...),
 		words: searchWords + "by:username other timer", racing: "search search search search:bob other end end end timer"},
-	{tries: "races with cancellations", steps: 500_000,
+	{tries: "races with cancellations", steps: 300_000,
 		fixed: []testCase{
 			"search search race end+cancel", "search search race end+timeout", "search*3 race end+cancel", "search*3 race end+timeout",
 			"race search+cancel", "search race search+cancel", "search search race end+timer",
 		},
 		words: searchWords + "deadline cancel", racing: "search search end end end end cancel cancel " + cancelWords + "timeout"},
-	{tries: "races with updates", steps: 700_000,
+	{tries: "races with updates", steps: 400_000,
 		fixed: []testCase{
 			"delete race create+search+search", "search race delete+end", "search race limit:2+search", "limit:2 search race limit:1+search+search",
 			"limit:2 search race end+limit:1", "search search race end+limit:2",

@@ -20,9 +20,12 @@ func (s *suite) fail(c testCase, f *gotest.CaseFailure) {
 	}
 	at := mark.(position)
 
-	paragraphs := slices.Concat([]string{fmt.Sprintf("%v\n%s", ruleSurvives, f.Text)}, f.Hints)
+	paragraphs := describeFailure(f)
 	if v := at.ledger.broken; v != nil && f.Asserted {
 		paragraphs, at.events = []string{at.ledger.explain(v)}, v.when.order
+		if v.rule == ruleCancels || v.rule == ruleSurvives {
+			paragraphs[0] += f.Text // This says where the goroutines are blocked, if any still is.
+		}
 	}
 	if timeline := at.ledger.timeline(at.events); timeline != "" {
 		paragraphs = append(paragraphs, timeline)
@@ -31,6 +34,18 @@ func (s *suite) fail(c testCase, f *gotest.CaseFailure) {
 		paragraphs = append(paragraphs, "the failure needs this order of steps:\n"+f.Table)
 	}
 	s.cases.Fatalf("%s\n\nreplay: %s='%s' %s", strings.Join(paragraphs, "\n\n"), CaseVariable, c, f.Replay)
+}
+
+// describeFailure returns the paragraphs about a failure that package interleave has found, such as a panic.
+func describeFailure(f *gotest.CaseFailure) []string {
+	paragraphs := slices.Concat([]string{f.Text}, f.Hints)
+	if !f.Unexplorable {
+		paragraphs[0] = fmt.Sprintf("%v\n%s", ruleSurvives, f.Text)
+	}
+	if strings.Contains(strings.Join(paragraphs, " "), "test body") {
+		paragraphs = append(paragraphs, `"The test body" is one case. It includes the calls of your function that returns the plugin, and of LimiterOptions.Reset.`)
+	}
+	return paragraphs
 }
 
 func (l *ledger) explain(v *violation) string {

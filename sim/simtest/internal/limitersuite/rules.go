@@ -34,7 +34,7 @@ func Contract() []string {
 		"A search that leaves the queue frees its place.",
 		"Acquire returns when its context ends.",
 		"The permits of a crashed node become available again.",
-		"The plugin does not panic, hang, fail in a listener or leave goroutines behind.",
+		"The plugin does not panic, hang, have a data race, fail in a listener or leave goroutines behind.",
 	}
 }
 

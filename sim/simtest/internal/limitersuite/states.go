@@ -9,6 +9,16 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
+// firstState returns the cluster state with which each case begins. Its groups g and h have a node_limit of 1.
+func firstState() *cluster.State {
+	d := &driver{latest: cluster.Empty()}
+	d.apply(&cluster.PutNode{Node: cluster.Node{Name: "m1", ID: "m1", Roles: []cluster.Role{cluster.Data}}})
+	d.apply(d.command("enable", ""))
+	d.apply(d.newGroup("h"))
+	d.apply(d.newGroup("g"))
+	return d.latest
+}
+
 // command returns the update of the cluster state that a word stands for, or nil.
 func (d *driver) command(verb, arg string) cluster.Command {
 	switch verb {

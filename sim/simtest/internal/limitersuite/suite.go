@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/internal/goruntime/gotest"
 	"github.com/wlmsim/wlmsim/sim/interleave"
@@ -41,8 +42,9 @@ const (
 // suite has the state that outlives a case.
 type suite struct {
 	Config
-	cases  gotest.Cases // cases is the t of each exploration.
-	habits habits
+	cases      gotest.Cases // cases is the t of each exploration.
+	firstState *cluster.State
+	habits     habits
 	// hurries is true while the limiter's fast tickers may be suspended in long pauses; see tickers.go.
 	hurries bool
 	current *ledger // current is the ledger of the running schedule.
@@ -50,6 +52,7 @@ type suite struct {
 	tried            map[testCase]bool
 	schedules, steps int
 	untimed          int // untimed counts the schedules whose denials and waits could not be judged.
+	shortenedWaits   int // shortenedWaits counts the moments "wait" that took too many steps, and ended early.
 	warnings         []string
 }
 
@@ -60,7 +63,7 @@ func Run(t testing.TB, c Config) {
 	if err := replayed.validate(); err != nil {
 		t.Fatalf("simtest: %v", err)
 	}
-	s := &suite{Config: c, tried: map[testCase]bool{}}
+	s := &suite{Config: c, firstState: firstState(), tried: map[testCase]bool{}}
 	s.cases = gotest.Cases{TB: t, Mark: s.mark}
 	s.learnHabits()
 
@@ -175,7 +178,7 @@ func (s *suite) mark() any { return position{s.current, s.current.events} }
 func (s *suite) shrink(c testCase, f *gotest.CaseFailure) (testCase, *gotest.CaseFailure) {
 	end := s.steps + shrinkingSteps
 	// If even the empty case fails now, the limiter may have kept state from the failed case, so no rerun is trusted.
-	if f.Endless || s.explore("", false, maxCaseWork) != nil {
+	if f.Endless || f.Unexplorable || s.explore("", false, maxCaseWork) != nil {
 		return c, f
 	}
 	for candidates := c.smaller(); len(candidates) > 0 && s.steps < end && !f.Endless; {
@@ -196,6 +199,9 @@ func (s *suite) summary() string {
 		tried = append(tried, p.tries)
 	}
 	gaps := "fairness, throughput, memory and limits across several nodes"
+	if s.shortenedWaits > 0 {
+		gaps = "the longest searches (the plugin's timers fire too often), " + gaps
+	}
 	if gotest.Setting("-race") == "" {
 		gaps = "data races (to detect them, run go test with -race), " + gaps
 	}

@@ -87,6 +87,7 @@ var bugs = []struct {
 	{1, queueing, "checks and then acts", "race search+search", `holds 2 under a limit of 1(?s:.*)preempted before .*\(in Acquire\)`},
 	{1, besideATicker(sweeping), "uses a removed count", "search end race search+slow_timer", "holds 2 under a limit of 1"},
 	{2, queueing, "keeps a cancelled permit", "limit:2 search abort", "had room"},
+	{2, polling, "keeps the permit of a waiter", "limit:1", "waited for over 1s although group g had room"},
 	{2, adapting, "never grows", "limit:5", "grants only 1 of 5 permits"},
 	{3, queueing, "denies the second search", "limit:2", "search 2 was denied although group g had room(?s:.*)HoldsBack"},
 	{4, queueing, "never wakes", "search search end", "search 2 was denied although group g had room"},
@@ -97,7 +98,8 @@ var bugs = []struct {
 	{7, storing, "never expires", "search crash", "grants only 0 of 1 permits(?s:.*)the node crashes"},
 	{8, queueing, "needs a user", "search:nobody", `panic: .*index out of range(?s:.*)search 1 calls Acquire for group g with limit 1\n\n`},
 	{8, queueing, "fails at a deletion", "search delete", `listener "mine" returned an error: the group is in use`},
-	{8, queueing, "leaves a goroutine", "search", "goroutine leak(?s:.*)IgnoreLeaks"},
+	{8, queueing, "stays locked", "search search", `has not returned(?s:.*)blocked in Mutex.Lock at \S*limiters_test.go`},
+	{8, queueing, "leaves a goroutine", "search", "goroutine leak: the plugin's context has ended(?s:.*)IgnoreLeaks"},
 }
 
 func TestEachRuleFailsABugAndPassesItsTwin(t *testing.T) {
@@ -155,6 +157,7 @@ func TestSuitePassesSoundLimiters(t *testing.T) {
 			require.Empty(t, r.failure)
 			assert.Regexp(t, `^no failure found in \d+ cases and \d+ schedules`, r.log)
 			assert.LessOrEqual(t, strings.Count(r.log, "\n"), 4, r.log)
+			assert.Equal(t, strings.Contains(row.name, "tick"), strings.Contains(r.log, "the longest searches"), r.log)
 		})
 	}
 }
@@ -199,7 +202,31 @@ func TestHangIsAFailureWithItsEvents(t *testing.T) {
 		}, simtest.LimiterOptions{}
 	}
 	failure := runCase(t, "search", hanging, "").failure
-	assert.Regexp(t, `(?s)^broken rule 8: .*hang: .*search 1 calls Acquire.*\nreplay: WLMSIM_CASE=`, failure)
+	assert.Regexp(t, `(?s)^broken rule 8: .*hang: .*"The test body" is one case.*search 1 calls Acquire.*\nreplay: WLMSIM_CASE=`, failure)
+}
+
+func TestWorkerFromOutsideBreaksNoRule(t *testing.T) {
+	jobs := make(chan chan struct{}, 1)
+	go func() {
+		select {
+		case done := <-jobs:
+			close(done)
+		case <-t.Context().Done():
+		}
+	}()
+	asking := func(string) (plugin, simtest.LimiterOptions) {
+		return func(context.Context, string) simtest.Plugin {
+			done := make(chan struct{})
+			select {
+			case jobs <- done:
+				<-done
+			default:
+			}
+			return simtest.Plugin{Limiter: newQueue("")}
+		}, simtest.LimiterOptions{}
+	}
+	failure := runCase(t, "search", asking, "").failure
+	assert.Regexp(t, `(?s)^cannot explore: .*LimiterOptions.Reset`, failure)
 }
 
 func TestMisuseGetsAClearError(t *testing.T) {

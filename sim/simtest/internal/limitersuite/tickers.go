@@ -11,7 +11,7 @@ import (
 // A fast ticker would hide races in two ways. Each schedule has pauses of a second or more, so its ticks would use
 // up the budget. And it would always be the next timer, so no case could meet a slower one, such as a janitor's.
 //
-// So a race is first explored in a hurry: the tickers are suspended for the middle of each long pause. That can fail
+// So most cases first run in a hurry: the tickers are suspended for the middle of each long pause. That can fail
 // a sound limiter, so a failure counts only if it recurs without the hurry.
 
 const (
@@ -19,6 +19,9 @@ const (
 	minTicksPerSecond = 40
 	// confirmingWork bounds the steps of the exploration that confirms a failure.
 	confirmingWork = 2_000_000
+	// everyTickOneIn says how few of the cases without a race get every tick, for the bugs that take many ticks to
+	// show. They use about half of the budget of such cases.
+	everyTickOneIn = 8
 	// stepsPerTick is about how many steps one tick takes.
 	stepsPerTick = 4
 )
@@ -26,14 +29,18 @@ const (
 // exploreBesideTickers is like [suite.explore], but hurries if that helps.
 func (s *suite) exploreBesideTickers(c testCase) *gotest.CaseFailure {
 	s.cases.Helper()
-	if !s.hurries || !c.races() {
+	if !s.hurries || !c.races() && len(s.tried)%everyTickOneIn == 1 {
 		return s.explore(c, false, maxCaseWork)
 	}
 	if s.explore(c, true, maxCaseWork) == nil {
 		return nil
 	}
-	s.hurries = false // Either the suite ends now, or the limiter needs all its ticks.
-	return s.explore(c, false, confirmingWork)
+
+	// If the failure does not recur, the limiter needs all its ticks, unless this run has not waited as long.
+	before := s.shortenedWaits
+	f := s.explore(c, false, confirmingWork)
+	s.hurries = s.shortenedWaits > before
+	return f
 }
 
 // withSlowTimers returns a variant of a race that meets the limiter's slower timers instead of its fast tickers.
