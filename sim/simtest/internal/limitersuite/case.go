@@ -29,6 +29,10 @@ func (c testCase) moments() []string { return strings.Fields(string(c)) }
 
 func (c testCase) races() bool { return slices.Contains(c.moments(), raceMoment) }
 
+// racesAtStop reports whether the race of a case is that of the plugin's goroutines when the node stops. That race is
+// much the same after any case, so no other case spends schedules on it.
+func (c testCase) racesAtStop() bool { return strings.HasSuffix(string(c), raceMoment) }
+
 // validate checks a case that the user has given.
 func (c testCase) validate() error {
 	for _, moment := range c.moments() {

@@ -75,6 +75,9 @@ func (d *driver) play(c testCase) {
 		window = min(window, max(d.queueTimeout/4, tick))
 	}
 	d.playMoments(racing, window)
+	if !c.racesAtStop() {
+		d.scheduler.KeepOrder()
+	}
 	interleave.Setup(d.finish)
 
 	untimed := d.scheduler.ClockRanEarly()
@@ -172,7 +175,7 @@ func (d *driver) moment(words []string, then time.Duration) {
 	}
 	oldest := d.pick(waiting, "")
 	if slices.Contains(words, "timeout") && oldest != nil { // The moment is that of the oldest waiter's timeout.
-		time.Sleep(oldest.sent + d.queueTimeout - time.Since(d.began))
+		d.awaitMoment(oldest.sent + d.queueTimeout - time.Since(d.began))
 	}
 	for _, word := range words {
 		d.act(word)

@@ -52,5 +52,6 @@ func (d *driver) measure() (h habits) {
 		d.cancelAll()
 		time.Sleep(quiet)
 	})
+	d.scheduler.KeepOrder()
 	return h
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/wlmsim/wlmsim/applier"
@@ -334,6 +335,32 @@ func (s *swept) Acquire(_ context.Context, b wlm.Bucket, limit int) (func(), boo
 		defer s.mu.Unlock()
 		*held--
 	}, true
+}
+
+// flushing has a goroutine that hands a last batch to another when the node stops.
+func flushing(bug string) (plugin, simtest.LimiterOptions) {
+	return func(ctx context.Context, _ string) simtest.Plugin {
+		var stopped atomic.Bool
+		batches := make(chan struct{}, 1)
+		if bug == "flushes to nobody" {
+			batches = make(chan struct{})
+		}
+		go func() {
+			<-ctx.Done()
+			stopped.Store(true)
+			select {
+			case <-batches:
+			default:
+			}
+		}()
+		go func() {
+			<-ctx.Done()
+			if !stopped.Load() {
+				batches <- struct{}{}
+			}
+		}()
+		return simtest.Plugin{Limiter: newQueue("")}
+	}, simtest.LimiterOptions{}
 }
 
 // besideATicker adds a goroutine that wakes every 10 ms.

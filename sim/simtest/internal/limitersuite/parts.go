@@ -57,6 +57,7 @@ var parts = []part{
 		fixed: []testCase{
 			"search search race end+cancel", "search search race end+timeout", "search*3 race end+cancel", "search*3 race end+timeout",
 			"race search+cancel", "search race search+cancel", "search search race end+timer",
+			"search search race end+cancel+search", "search search race end+timer+search",
 		},
 		words: searchWords + "deadline cancel", racing: "search search end end end end cancel cancel " + cancelWords + "timeout"},
 	{tries: "races with updates", steps: 400_000,
@@ -66,7 +67,7 @@ var parts = []part{
 		},
 		words:  searchWords + "limit:1 limit:3 limit:0 delete",
 		racing: "search search search search end end cancel timeout stale limit:1 limit:1 limit:2 limit:3 limit:0 delete create touch"},
-	{tries: "a crash", fixed: []testCase{"limit:2 search*3 wait:2s crash"}},
+	{tries: "a stop and a crash", fixed: []testCase{"search search race", "limit:2 search*3 wait:2s crash"}},
 }
 
 // sweeps returns cases in which a search meets the nth timer of an idle limiter. That may be the tick at which a

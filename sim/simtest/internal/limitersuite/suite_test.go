@@ -98,6 +98,7 @@ var bugs = []struct {
 	{7, storing, "never expires", "search crash", "grants only 0 of 1 permits(?s:.*)the node crashes"},
 	{8, queueing, "needs a user", "search:nobody", `panic: .*index out of range(?s:.*)search 1 calls Acquire for group g with limit 1\n\n`},
 	{8, queueing, "fails at a deletion", "search delete", `listener "mine" returned an error: the group is in use`},
+	{8, flushing, "flushes to nobody", "search search race", "goroutine leak(?s:.*)needs this order of steps"},
 	{8, queueing, "stays locked", "search search", `has not returned(?s:.*)blocked in Mutex.Lock at \S*limiters_test.go`},
 	{8, queueing, "leaves a goroutine", "search", "goroutine leak: the plugin's context has ended(?s:.*)IgnoreLeaks"},
 }
@@ -160,6 +161,17 @@ func TestSuitePassesSoundLimiters(t *testing.T) {
 			assert.Equal(t, strings.Contains(row.name, "tick"), strings.Contains(r.log, "the longest searches"), r.log)
 		})
 	}
+}
+
+// The order in which a plugin's goroutines end must not take the schedules of a case, nor the ticks its budget.
+func TestGoroutinesOfAPluginCostFewCases(t *testing.T) {
+	cases := func(d design) (n int) {
+		r := runSuite(t, d, "")
+		_, err := fmt.Sscanf(r.log, "no failure found in %d cases", &n)
+		require.NoError(t, err, r.failure)
+		return n
+	}
+	assert.Greater(t, cases(besideATicker(flushing)), cases(queueing)/5)
 }
 
 func TestWaitForATokenIsNoLostWakeUp(t *testing.T) {

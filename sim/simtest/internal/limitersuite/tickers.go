@@ -88,6 +88,14 @@ func (d *driver) awaitSlowTimer() {
 		time.Sleep(d.scheduler.NextTimer())
 		return
 	}
-	interleave.Setup(func() { d.sleep(next - 1) })
-	time.Sleep(1)
+	d.awaitMoment(next)
+}
+
+// awaitMoment sleeps until a moment at which timers may race. The ticks before that moment race with nothing.
+func (d *driver) awaitMoment(length time.Duration) {
+	if len(d.tickers) > 0 && length > 1 {
+		interleave.Setup(func() { d.sleep(length - 1) })
+		length = 1
+	}
+	time.Sleep(length)
 }
