@@ -65,7 +65,13 @@ func TestLimiterThatRecoversHasLostNoPermit(t *testing.T) {
 				func(_ testing.TB, n *simtest.SingleNode) { n.Search(slow) })
 		}
 		assert.Empty(t, explore(false))
-		assert.Contains(t, explore(true), lost)
+		assert.Regexp(t, lost+"(?s:.*)had not recovered after [0-9hms.]+ of light load", explore(true))
+	})
+	t.Run("Node with a wrapper of t", func(t *testing.T) {
+		failure := interleavedBody(t, interleave.Options{Schedules: 3, MaxSteps: 1000}, func(t testing.TB) {
+			simtest.Node(struct{ testing.TB }{t}, withLimiter(limitOfFour, newAdaptive(true))).Search(slow)
+		})
+		assert.Contains(t, failure.text, lost)
 	})
 }
 

@@ -33,6 +33,9 @@ func (j *Judge) HighestLimit(c Call, newest uint64) int {
 // Overfull judges the latest grant of a bucket. holders yields the grants that are certainly in use, including the
 // latest. If they cannot have been granted in any order, Overfull returns the limit that they exceed, and how many
 // permits count against that limit.
+//
+// The grants also show whether the limiter gives a raised limit to its waiters. A [Judge.Lenient] judge needs to know
+// that, so pass it all grants before the first question about a denial or a wait.
 func (j *Judge) Overfull(latest Grant, holders iter.Seq[Grant]) (held, limit int, overfull bool) {
 	limits, askedNoMore := []int{latest.Limit}, 0
 	for g := range holders {

@@ -70,6 +70,8 @@ type bucket struct {
 	byLimit  map[int][]Call  // byLimit has the calls of each limit.
 	released []time.Duration // released includes the returns of cancelled calls that got no permit.
 	acquired []time.Duration // acquired has the result of [Judge.heldFrom] for each call that may have held a permit.
+	// granted and freed have only the returns with a permit, and the releases. They show what was certainly held.
+	granted, freed []time.Duration
 	// firstFull caches, for each limit, when the bucket first held that many permits.
 	firstFull map[int]time.Duration
 }
@@ -97,7 +99,9 @@ func (j *Judge) Add(c Call) {
 		j.buckets[c.Bucket] = b
 	}
 	b.byLimit[c.Limit] = append(b.byLimit[c.Limit], c)
-	if c.Cancelled && !c.Granted {
+	if c.Granted {
+		b.granted = append(b.granted, c.Returned)
+	} else if c.Cancelled {
 		b.released = append(b.released, c.Returned)
 	}
 }
@@ -105,7 +109,7 @@ func (j *Judge) Add(c Call) {
 // Release records the release of a permit. It ignores a bucket that has had no call.
 func (j *Judge) Release(bucket uint64, at time.Duration) {
 	if b := j.buckets[bucket]; b != nil {
-		b.released = append(b.released, at)
+		b.released, b.freed = append(b.released, at), append(b.freed, at)
 	}
 }
 
@@ -127,8 +131,9 @@ func (j *Judge) index() {
 				j.finishes = append(j.finishes, c.Returned)
 			}
 		}
-		slices.Sort(b.acquired)
-		slices.Sort(b.released)
+		for _, times := range [][]time.Duration{b.acquired, b.released, b.granted, b.freed} {
+			slices.Sort(times)
+		}
 		j.finishes = append(j.finishes, b.released...)
 	}
 	slices.Sort(j.finishes)

@@ -177,10 +177,18 @@ func (j *Judge) ceilings(c Call, late time.Duration) []ceiling {
 	return all
 }
 
-// firstFullAt returns when the bucket first held limit permits, or [Never]. No orphan was counted from then on.
+// firstFullAt returns when the bucket first held limit permits for certain, or [Never]. No orphan was counted from
+// then on.
 func (b *bucket) firstFullAt(limit int) time.Duration {
-	if _, known := b.firstFull[limit]; !known {
-		b.firstFull[limit] = append(b.appendFull(nil, period{0, Never}, limit, 0), period{from: Never})[0].from
+	if at, known := b.firstFull[limit]; known {
+		return at
+	}
+	b.firstFull[limit] = Never
+	for i, at := range b.granted {
+		if i+1-countBefore(b.freed, at+1) >= limit {
+			b.firstFull[limit] = at
+			break
+		}
 	}
 	return b.firstFull[limit]
 }

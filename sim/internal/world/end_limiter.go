@@ -98,8 +98,9 @@ func (inc *incarnation) probeLimiter(leaks *bool) {
 			if *leaks {
 				idle.NotProbed = "another bucket has lost a permit"
 			} else {
+				began := time.Now()
 				idle.Recovered = inc.limiter.recovers(b, idle.Limit)
-				*leaks = !idle.Recovered
+				idle.Recovery, *leaks = time.Since(began), !idle.Recovered
 			}
 		}
 		if i == len(inc.idleBuckets) {

@@ -86,6 +86,7 @@ func (w *world) releaseOrphansIfAwaited() {
 			release()
 		}()
 	}
+	time.Sleep(limiterTimeout) // The clock stops when the run ends, but a release or a drain may take time.
 }
 
 func isUsersGoroutine(g bubble.Goroutine) bool {
