@@ -11,6 +11,6 @@
 // them, and fills them again, so that a wrong count becomes visible. A [ledger] records the calls. Package
 // limiterjudge then decides whether each grant, denial and wait was right, as it does for simtest.Run.
 //
-// Two questions need a second run of a case. wakeup.go tells a lost wake-up from a limiter that holds permits back,
-// and tickers.go keeps a fast ticker from using up the budget.
+// Three questions need a second run of a case. wakeup.go tells a lost wake-up from a limiter that holds permits back,
+// recovery.go tells a lost permit from a second limit, and tickers.go keeps a fast ticker from using up the budget.
 package limitersuite

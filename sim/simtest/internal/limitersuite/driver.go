@@ -19,13 +19,14 @@ import (
 )
 
 const (
-	tick          = limiterjudge.MinHold  // tick separates the moments of a case.
-	quiet         = grace + 10*tick       // After quiet, a limiter has no excuse for an earlier event.
-	lag           = 3*tick + tick/2       // lag is the registration lag of an update that follows the word "lag".
-	deadlineAfter = 5 * tick              // deadlineAfter is the timeout of a search that has one.
-	raceWindow    = 50 * time.Millisecond // Schedules vary for this long, so that a slow store's answers race too.
-	maxPauseSteps = 20_000                // A long pause ends early after this many steps of a limiter's tickers.
-	maxPollSteps  = 20_000                // A moment is repeated less often if its waiters could take more steps in a second.
+	tick           = limiterjudge.MinHold  // tick separates the moments of a case.
+	quiet          = grace + 10*tick       // After quiet, a limiter has no excuse for an earlier event.
+	lag            = 3*tick + tick/2       // lag is the registration lag of an update that follows the word "lag".
+	deadlineAfter  = 5 * tick              // deadlineAfter is the timeout of a search that has one.
+	raceWindow     = 50 * time.Millisecond // Schedules vary for this long, so that a slow store's answers race too.
+	maxPauseSteps  = 20_000                // A long pause ends early after this many steps of a limiter's tickers.
+	maxRepeatSteps = 100_000               // The repetitions of a moment end early after this many steps.
+	maxPollSteps   = 20_000                // A moment is repeated less often if its waiters could take more steps in a second.
 
 	anonymous = "nobody" // The searches of this user have no principal.
 )
@@ -82,7 +83,7 @@ func (d *driver) play(c testCase) {
 
 	untimed := d.scheduler.ClockRanEarly()
 	if untimed {
-		d.suite.untimed++
+		d.suite.untimed = true
 	} else {
 		d.noteForgottenWaiter()
 	}
@@ -112,7 +113,11 @@ func (d *driver) applyFirstUpdates(moments []string) []string {
 func (d *driver) playMoments(moments []string, gap time.Duration) {
 	for _, moment := range moments {
 		words, times := parseMoment(moment)
+		lastStep := d.scheduler.Steps() + maxRepeatSteps
 		for range min(times, 1+maxPollSteps/max(d.pollSteps, 1)) {
+			if d.isPast(lastStep) {
+				break
+			}
 			d.moment(words, gap)
 		}
 	}
@@ -205,18 +210,18 @@ func (d *driver) act(word string) {
 		d.cancel(d.pick(running, arg))
 	case "wait":
 		length, _ := time.ParseDuration(arg) // [testCase.validate] has checked it.
-		if d.wait(length) < length {
-			d.suite.shortenedWaits++
-		}
+		d.wait(length)
 	case "lag": // The listeners learn of the next update only after three more moments.
 		d.lagNext = true
 	case "crash":
-		d.stop() // The plugin's timers must see this, but its goroutines get no turn to clean up.
-		d.scheduler.Crash()
-		d.crashed = d.now()
+		// The plugin's timers must see that the contexts have ended, but its goroutines get no turn to clean up.
+		d.stop()
 		for _, c := range d.calls {
 			c.lost = true
+			c.cancel()
 		}
+		d.scheduler.Crash()
+		d.crashed = d.now()
 		d.start()
 	case "timer", "slow_timer", "timeout", raceMoment: // These only say when the moment is.
 	default:
@@ -226,23 +231,38 @@ func (d *driver) act(word string) {
 	}
 }
 
-// wait sleeps for the given time, or until it has taken too many steps. It returns how long it slept.
-func (d *driver) wait(length time.Duration) time.Duration {
+// wait sleeps for the given time, or until it has taken too many steps.
+func (d *driver) wait(length time.Duration) {
 	if d.hurried {
 		d.sleep(length)
-		return length
+		return
 	}
-	return d.pause(length, func() bool { return false })
+	d.pause(length, func() bool { return false })
 }
 
 // pause is like [driver.wait], but also ends when done reports true.
-func (d *driver) pause(length time.Duration, done func() bool) time.Duration {
-	began, lastStep := time.Now(), d.scheduler.Steps()+maxPauseSteps
+func (d *driver) pause(length time.Duration, done func() bool) {
+	d.pauseUntilStep(d.scheduler.Steps()+maxPauseSteps, length, done)
+}
+
+// pauseUntilStep is like [driver.pause], and returns how long it slept. Each of its naps is four times as long as the
+// one before, so it can take four times the steps that it was given.
+func (d *driver) pauseUntilStep(lastStep int, length time.Duration, done func() bool) time.Duration {
+	began := time.Now()
 	for nap := tick; time.Since(began) < length && !done(); nap *= 4 {
-		if nap > 4*grace && d.scheduler.Steps() > lastStep {
+		if nap > 4*grace && d.isPast(lastStep) {
 			break
 		}
 		d.sleep(min(nap, length-time.Since(began)))
 	}
 	return time.Since(began)
+}
+
+// isPast reports whether the schedule has passed a step. The caller then shortens a pause, which the suite notes.
+func (d *driver) isPast(step int) bool {
+	past := d.scheduler.Steps() > step
+	if past {
+		d.suite.shortened++
+	}
+	return past
 }

@@ -5,15 +5,16 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/sim/internal/limiterjudge"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
 const (
 	// maxProbed is how many buckets the ending fills, and how many permits of each must recover.
 	maxProbed = 8
-	// maxIdleWait is how long a limiter that holds permits back may let a search wait while nothing runs.
-	maxIdleWait = time.Hour
+	// maxIdleWait is how long a limiter that holds permits back may let a search wait while nothing runs. If its
+	// timers use up maxDrainSteps before that, minIdleWait is enough for a failure.
+	maxIdleWait, minIdleWait = time.Hour, 5 * time.Minute
+	maxDrainSteps            = 250_000
 	// timePerRelease is how long a limiter's worker may take for each release of a backlog.
 	timePerRelease = 20 * time.Millisecond
 )
@@ -44,7 +45,7 @@ func (d *driver) finish() {
 	d.fill()
 	d.drain()
 	d.wait(quiet + time.Duration(d.backlog())*timePerRelease)
-	if d.holdsBack {
+	if d.holdsBack || d.scheduler.ClockRanEarly() { // Otherwise a lost permit shows in a denial or a wait.
 		d.checkRecovery(ruleReturns)
 	}
 	d.idle = d.now()
@@ -107,19 +108,20 @@ func (d *driver) drain() {
 	if d.holdsBack {
 		patience = maxIdleWait
 	}
-	if stuck := d.awaitEnds(patience); stuck > time.Minute && d.count(waiting) > 0 {
+	if stuck := d.awaitEnds(patience); stuck > minIdleWait && d.count(waiting) > 0 {
 		d.fail(d.now(), ruleWakes, "%v still waits, although no permit has been held for %v", d.pick(waiting, ""), stuck)
 	}
 	d.cancelAll()
 }
 
 // awaitEnds waits until all searches have ended. If nothing happens for up to patience, it gives up, and returns
-// for how long nothing has happened.
+// for how long nothing has happened. It also gives up after maxDrainSteps.
 func (d *driver) awaitEnds(patience time.Duration) (stuck time.Duration) {
-	for d.open(wlm.Bucket{}) > 0 {
+	lastStep := d.scheduler.Steps() + maxDrainSteps
+	for d.open(wlm.Bucket{}) > 0 && !d.isPast(lastStep) {
 		before := d.eventCount()
 		progressed := func() bool { return d.eventCount() > before || d.open(wlm.Bucket{}) == 0 }
-		waited := d.pause(patience, progressed)
+		waited := d.pauseUntilStep(lastStep, patience, progressed)
 		if !progressed() {
 			return waited
 		}
@@ -134,42 +136,4 @@ func (d *driver) cancelAll() {
 		}
 	}
 	d.awaitEnds(quiet)
-}
-
-// checkRecovery checks that each idle bucket grants its permits again if it is given time and a light load. It also
-// checks that two buckets with one permit each can be used together.
-func (d *driver) checkRecovery(broken rule) {
-	if d.open(wlm.Bucket{}) > 0 || d.broken != nil {
-		return
-	}
-	probed := d.probed()
-	for i, p := range probed {
-		slots := slices.Repeat([]*call{p}, min(p.limit, maxProbed))
-		got, want := d.reach(slots...), len(slots)
-		// A second limit is no leak, and a new limiter would have it too. But a limiter that grants at most one
-		// permit in five has a window that never grows.
-		if got < want && got > want/5 && d.holdsBack {
-			fresh := newDriver(d.t, d.suite)
-			fresh.latest = d.latest
-			fresh.start()
-			want = fresh.reach(slots...)
-		}
-		if got < want {
-			d.fail(d.now(), broken, "%s grants only %d of %d permits, even after a long time of light load", p.bucketName(), got, want)
-			return
-		}
-		if i > 0 && p.limit+probed[0].limit == 2 && d.reach(probed[0], p) < 2 {
-			d.fail(d.now(), ruleGrants, "%s gets no permit while %s holds one", p.bucketName(), probed[0].bucketName())
-			return
-		}
-	}
-}
-
-// reach returns how many of the searches can hold a permit together, if the limiter is treated patiently.
-func (d *driver) reach(searches ...*call) int {
-	var requests []limiterjudge.Request
-	for _, c := range searches {
-		requests = append(requests, limiterjudge.Request{Bucket: c.bucket, Limit: c.limit})
-	}
-	return limiterjudge.Reach(d.limiter, requests, func() bool { return d.scheduler.Steps() > maxScheduleSteps/2 })
 }

@@ -27,6 +27,8 @@ type ledger struct {
 	misuse           error      // misuse says why the plugin could not be started.
 	broken           *violation // broken is the first violation, or nil.
 	withheldWhenIdle bool       // withheldWhenIdle is true if a free permit was withheld even after idle.
+	lostPermit       bool       // lostPermit is true if that permit's bucket had once been full, so it has lost a permit since.
+	mostHeld         map[wlm.Bucket]int
 }
 
 type violation struct {

@@ -3,6 +3,7 @@ package limitersuite_test
 import (
 	"context"
 	"errors"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -22,6 +23,7 @@ type design func(bug string) (plugin, simtest.LimiterOptions)
 // queue lets up to ten searches of a bucket wait for up to a second.
 type queue struct {
 	bug     string
+	timeout time.Duration
 	mu      sync.Mutex
 	buckets map[wlm.Bucket]*line
 }
@@ -36,7 +38,9 @@ type waiter struct {
 	granted chan struct{}
 }
 
-func newQueue(bug string) *queue { return &queue{bug: bug, buckets: map[wlm.Bucket]*line{}} }
+func newQueue(bug string) *queue {
+	return &queue{bug: bug, timeout: time.Second, buckets: map[wlm.Bucket]*line{}}
+}
 
 func queueing(bug string) (plugin, simtest.LimiterOptions) {
 	return func(ctx context.Context, _ string) simtest.Plugin {
@@ -87,7 +91,7 @@ func (q *queue) Acquire(ctx context.Context, b wlm.Bucket, limit int) (func(), b
 	select {
 	case <-w.granted:
 	case <-done:
-	case <-time.After(time.Second):
+	case <-time.After(q.timeout):
 	}
 	return release, q.leave(l, w)
 }
@@ -363,12 +367,99 @@ func flushing(bug string) (plugin, simtest.LimiterOptions) {
 	}, simtest.LimiterOptions{}
 }
 
+// capped grants at most four permits of a bucket, whatever its limit is.
+func capped(d design) design {
+	return func(bug string) (plugin, simtest.LimiterOptions) {
+		inner, o := d(bug)
+		o.HoldsBack = true
+		return func(ctx context.Context, node string) simtest.Plugin {
+			limiter := inner(ctx, node).Limiter
+			return simtest.Plugin{Limiter: limiterFunc(func(ctx context.Context, b wlm.Bucket, limit int) (func(), bool) {
+				return limiter.Acquire(ctx, b, min(limit, 4))
+			})}
+		}, o
+	}
+}
+
+// choosy grants every free permit, but lets a search wait only if mayWait says so. It waits for up to a minute.
+func choosy(mayWait func(ctx context.Context, sinceLastGrant time.Duration) bool) design {
+	return func(string) (plugin, simtest.LimiterOptions) {
+		return func(context.Context, string) simtest.Plugin {
+			q := newQueue("")
+			q.timeout = time.Minute
+			var lastGrant atomic.Int64
+			return simtest.Plugin{Limiter: limiterFunc(func(ctx context.Context, b wlm.Bucket, limit int) (func(), bool) {
+				if !mayWait(ctx, time.Since(time.Unix(0, lastGrant.Load()))) {
+					var giveUp context.CancelFunc
+					ctx, giveUp = context.WithCancel(ctx)
+					giveUp()
+				}
+				release, ok := q.Acquire(ctx, b, limit)
+				if ok {
+					lastGrant.Store(time.Now().UnixNano())
+				}
+				return release, ok
+			})}
+		}, simtest.LimiterOptions{}
+	}
+}
+
+// rationing is a queue without a timeout, whose third search must first wait for two minutes.
+func rationing(bug string) (plugin, simtest.LimiterOptions) {
+	return func(context.Context, string) simtest.Plugin {
+		q := newQueue(bug)
+		q.timeout = 1000 * time.Hour
+		var calls atomic.Int64
+		return simtest.Plugin{Limiter: limiterFunc(func(ctx context.Context, b wlm.Bucket, limit int) (func(), bool) {
+			if calls.Add(1) == 3 {
+				select {
+				case <-time.After(2 * time.Minute):
+				case <-ctx.Done():
+				}
+			}
+			return q.Acquire(ctx, b, limit)
+		})}
+	}, simtest.LimiterOptions{HoldsBack: true}
+}
+
+// renewing has leases that a timer renews until their search ends.
+func renewing(string) (plugin, simtest.LimiterOptions) {
+	inner, o := storing("")
+	return func(ctx context.Context, node string) simtest.Plugin {
+		l := inner(ctx, node).Limiter.(*leasing)
+		return simtest.Plugin{Limiter: limiterFunc(func(ctx context.Context, b wlm.Bucket, limit int) (func(), bool) {
+			var renew func()
+			renew = func() {
+				if ctx.Err() == nil {
+					l.renew()
+					time.AfterFunc(time.Minute, renew)
+				}
+			}
+			renew()
+			return l.Acquire(ctx, b, limit)
+		})}
+	}, o
+}
+
+// besideASpinner adds a goroutine that never blocks.
+func besideASpinner(d design) design {
+	return beside(d, func(ctx context.Context) {
+		for ctx.Err() == nil {
+			runtime.Gosched()
+		}
+	})
+}
+
 // besideATicker adds a goroutine that wakes every 10 ms.
 func besideATicker(d design) design {
+	return beside(d, func(ctx context.Context) { every(ctx, 10*time.Millisecond, func() {}) })
+}
+
+func beside(d design, goroutine func(context.Context)) design {
 	return func(bug string) (plugin, simtest.LimiterOptions) {
 		inner, o := d(bug)
 		return func(ctx context.Context, node string) simtest.Plugin {
-			go every(ctx, 10*time.Millisecond, func() {})
+			go goroutine(ctx)
 			return inner(ctx, node)
 		}, o
 	}

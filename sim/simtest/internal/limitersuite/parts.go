@@ -37,7 +37,7 @@ var parts = []part{
 		words: searchWords + limitWords + limitWords + "cancel timeout wait:3s"},
 	{tries: "changed and deleted groups", steps: 150_000,
 		words: searchWords + "search other limit:1 cancel wait:3s " + groupWords},
-	{tries: "long searches", steps: 80_000,
+	{tries: "long searches", steps: 80_000, fixed: []testCase{"search wait:2h"},
 		words: searchWords + "other cancel timer wait:10s wait:2m wait:2h"},
 	{tries: "thousands of searches", large: []testCase{
 		"limit:20 search*50", "limit:300 search*300", "limit:1100 search*1100", "search search*300",

@@ -51,7 +51,10 @@ func describeFailure(f *gotest.CaseFailure) []string {
 func (l *ledger) explain(v *violation) string {
 	lines := []string{v.rule.String(), v.detail}
 	hadRoom := v.rule == ruleGrants || v.rule == ruleWakes
-	if hadRoom && l.withheldWhenIdle {
+	switch {
+	case hadRoom && l.lostPermit: // The denial or the wait is only the first sign of that.
+		lines = []string{ruleReturns.String(), v.detail, "That still happened after all searches had ended, so a permit is lost."}
+	case hadRoom && l.withheldWhenIdle:
 		lines = append(lines, "That still happened after all searches had ended, so a permit may be lost or miscounted.")
 	}
 	if !l.holdsBack && (hadRoom || v.rule == ruleReturns || v.rule == ruleQueues) {

@@ -52,6 +52,7 @@ func (l *ledger) judge(untimed bool) {
 	end := l.now()
 	calls := slices.DeleteFunc(slices.Clone(l.calls), func(c *call) bool { return c.lost || !c.began.happened() })
 	judge, buckets := l.brief(calls, end)
+	l.mostHeld = map[wlm.Bucket]int{}
 
 	for _, c := range calls {
 		if c.granted {
@@ -125,6 +126,7 @@ func (l *ledger) checkGrant(judge *limiterjudge.Judge, c *call, bucket []*call) 
 			holders = append(holders, h.grant)
 		}
 	}
+	l.mostHeld[c.bucket] = max(l.mostHeld[c.bucket], len(holders))
 	if held, limit, overfull := judge.Overfull(c.grant, slices.Values(holders)); overfull {
 		l.fail(c.returned, ruleBounded, "%v got a permit, so %s holds %d under a limit of %d", c, c.bucketName(), held, limit)
 	}
@@ -135,7 +137,7 @@ func (l *ledger) checkReturn(c *call, end stamp, untimed bool) {
 	allowed := grace
 	if !l.slow && !untimed {
 		// A queue's timeout must not pass for a reaction to the context.
-		allowed = min(cancelGrace, cmp.Or(l.queueTimeout, limiterjudge.Never)/2)
+		allowed = min(cancelGrace, max(cmp.Or(l.queueTimeout, limiterjudge.Never)/2, limiterjudge.ShortWait))
 	}
 	returned := cmp.Or(c.returned, end)
 	late := returned.at - max(c.contextEnd(), c.began.at)
@@ -172,13 +174,13 @@ func (l *ledger) checkDenial(judge *limiterjudge.Judge, c *call, bucket []*call)
 		}
 		l.withheld(c.returned, c, broken, "was denied")
 	}
-	if c.waited() == 0 && len(l.updates) == 1 && hasLostQueue(c, bucket) {
+	if c.waited() == 0 && len(l.updates) == 1 && l.alwaysQueues && hasLostQueue(c, bucket) {
 		l.fail(c.returned, ruleQueues, "%v was denied at once although the queue was empty; earlier searches could wait", c)
 	}
 }
 
-// hasLostQueue reports whether only a miscount explains that c could not wait: earlier searches have waited and left,
-// and none has run since. A queue may also close after a few long waits, as a defense against overload.
+// hasLostQueue reports whether only a miscount explains that c could not wait: earlier searches of its user have
+// waited and left, and none has run since. A queue may also close after a few long waits, as a defense against overload.
 func hasLostQueue(c *call, bucket []*call) bool {
 	const manyWaits = 16
 	left, longest := 0, time.Duration(0)
@@ -187,7 +189,7 @@ func hasLostQueue(c *call, bucket []*call) bool {
 		case !other.began.before(c.began):
 		case other.releasing.before(c.returned), other.returned.or(limiterjudge.Never) > c.returned.at-grace:
 			return false
-		case !other.granted && other.waited() > 0:
+		case !other.granted && other.waited() > 0 && other.user == c.user:
 			left, longest = left+1, max(longest, other.waited())
 		}
 	}
@@ -198,6 +200,7 @@ func hasLostQueue(c *call, bucket []*call) bool {
 func (l *ledger) withheld(when stamp, c *call, broken rule, what string) {
 	if l.idle.before(c.began) {
 		broken, l.withheldWhenIdle = ruleReturns, true
+		l.lostPermit = l.lostPermit || l.mostHeld[c.bucket] >= c.limit
 	}
 	l.fail(when, broken, "%v %s although %s had room", c, what, c.bucketName())
 }

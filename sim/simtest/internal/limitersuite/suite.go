@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/internal/goruntime/gotest"
 	"github.com/wlmsim/wlmsim/sim/interleave"
 	"github.com/wlmsim/wlmsim/sim/node"
@@ -35,7 +34,7 @@ type Config struct {
 const (
 	schedulesPerCase = 60        // Most races between three goroutines have fewer distinct schedules.
 	maxCaseWork      = 25_000    // No further schedule of a case starts after this many steps.
-	maxScheduleSteps = 1_000_000 // A limiter with a ticker takes many steps while the suite waits for it to recover.
+	maxScheduleSteps = 1_500_000 // A limiter with a ticker takes many steps while the suite waits for it.
 	shrinkingSteps   = 1_000_000
 )
 
@@ -47,12 +46,15 @@ type suite struct {
 	habits     habits
 	// hurries is true while the limiter's fast tickers may be suspended in long pauses; see tickers.go.
 	hurries bool
-	current *ledger // current is the ledger of the running schedule.
+	// See recovery.go for these two.
+	capacities map[bucketKind]int
+	shortfall  *shortfall
+	current    *ledger // current is the ledger of the running schedule.
 
 	tried            map[testCase]bool
 	schedules, steps int
-	untimed          int // untimed counts the schedules whose denials and waits could not be judged.
-	shortenedWaits   int // shortenedWaits counts the moments "wait" that took too many steps, and ended early.
+	untimed          bool // untimed is true if the denials and waits of a schedule could not be judged.
+	shortened        int  // shortened counts the pauses that took too many steps, and ended early.
 	warnings         []string
 }
 
@@ -63,7 +65,7 @@ func Run(t testing.TB, c Config) {
 	if err := replayed.validate(); err != nil {
 		t.Fatalf("simtest: %v", err)
 	}
-	s := &suite{Config: c, firstState: firstState(), tried: map[testCase]bool{}}
+	s := &suite{Config: c, firstState: firstState(), capacities: map[bucketKind]int{}, tried: map[testCase]bool{}}
 	s.cases = gotest.Cases{TB: t, Mark: s.mark}
 	s.learnHabits()
 
@@ -131,7 +133,13 @@ func (s *suite) explore(c testCase, hurried bool, maxWork int) *gotest.CaseFailu
 		d.hurried, d.forgotten = hurried, forgotten
 		d.play(c)
 	}
+	s.shortfall = nil
 	f := s.exploreBody(maxWork, play)
+	for f == nil && s.shortfall != nil {
+		s.measureCapacity(c, s.shortfall)
+		s.shortfall = nil
+		f = s.exploreBody(maxWork, play)
+	}
 	if f == nil && len(forgotten) > 0 {
 		f = s.exploreBody(maxWork, play) // The same schedules now put those waiters to the test.
 	}
@@ -199,8 +207,8 @@ func (s *suite) summary() string {
 		tried = append(tried, p.tries)
 	}
 	gaps := "fairness, throughput, memory and limits across several nodes"
-	if s.shortenedWaits > 0 {
-		gaps = "the longest searches (the plugin's timers fire too often), " + gaps
+	if s.shortened > 0 {
+		gaps = "the longest searches and waits (the plugin's timers fire too often), " + gaps
 	}
 	if gotest.Setting("-race") == "" {
 		gaps = "data races (to detect them, run go test with -race), " + gaps
@@ -212,9 +220,8 @@ func (s *suite) summary() string {
 	}
 	if s.HoldsBack {
 		lines = append(lines, "Because of HoldsBack, the limiter was allowed to deny or delay a search while its bucket had room.")
-	} else if s.untimed > 0 {
-		lines = append(lines, fmt.Sprintf("Denials and waits were not checked in %s, because a goroutine kept running without blocking.",
-			english.Count(s.untimed, "schedule")))
+	} else if s.untimed {
+		lines = append(lines, "Denials and waits were not checked in the schedules in which a goroutine kept running without blocking.")
 	}
 	return strings.Join(lines, "\n")
 }

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -88,6 +89,7 @@ var bugs = []struct {
 	{1, besideATicker(sweeping), "uses a removed count", "search end race search+slow_timer", "holds 2 under a limit of 1"},
 	{2, queueing, "keeps a cancelled permit", "limit:2 search abort", "had room"},
 	{2, polling, "keeps the permit of a waiter", "limit:1", "waited for over 1s although group g had room"},
+	{2, queueing, "keeps a cancelled permit", "search abort", "so a permit is lost"},
 	{2, adapting, "never grows", "limit:5", "grants only 1 of 5 permits"},
 	{3, queueing, "denies the second search", "limit:2", "search 2 was denied although group g had room(?s:.*)HoldsBack"},
 	{4, queueing, "never wakes", "search search end", "search 2 was denied although group g had room"},
@@ -121,6 +123,56 @@ func TestEachRuleFailsABugAndPassesItsTwin(t *testing.T) {
 		})
 	}
 	assert.Len(t, covered, len(limitersuite.Contract()))
+}
+
+// These pairs need care because a second limit, a store or a busy goroutine could pass for the bug, or hide it.
+func TestBugIsToldFromItsTwinInDifficultCompany(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	for _, row := range []struct {
+		name         string
+		design       design
+		bug, showsIn string
+		want         string
+	}{
+		{"second limit and a ticker", besideATicker(capped(queueing)), "keeps a cancelled permit", "limit:5 search other abort", "rule 2: (?s:.*)only 3 of 4"},
+		{"second limit and a store", capped(storing), "never expires", "limit:2 search crash", "rule 7: (?s:.*)only 1 of 2"},
+		{"spinner", besideASpinner(queueing), "keeps a cancelled permit", "search abort", "rule 2: "},
+		{"long wait and a ticker", besideATicker(rationing), "never wakes", "search search search end", "rule 4: (?s:.*)still waits"},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			assert.Regexp(t, row.want, runCase(t, row.showsIn, row.design, row.bug).failure)
+			assert.Empty(t, runCase(t, row.showsIn, row.design, "").failure)
+		})
+	}
+}
+
+func TestUnusualButSoundLimiterPasses(t *testing.T) {
+	named := func(ctx context.Context, _ time.Duration) bool {
+		_, known := wlm.PrincipalFrom(ctx)
+		return known
+	}
+	promising := func(_ context.Context, sinceLastGrant time.Duration) bool { return sinceLastGrant < time.Second }
+	always := func(context.Context, time.Duration) bool { return true }
+	for _, row := range []struct {
+		name   string
+		design design
+		steps  string
+	}{
+		{"wait for a token", pacing, "search end search"},
+		{"queue for named users", choosy(named), "search:nobody search cancel"},
+		{"queue behind young searches", choosy(promising), "search search cancel"},
+		{"long timeouts beside a ticker", besideATicker(choosy(always)), "search search+timeout*300"},
+		{"leases that a timer renews", renewing, "search crash"},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			if strings.Contains(row.name, "ticker") && testing.Short() {
+				t.Skip("slow")
+			}
+			assert.Empty(t, runCase(t, row.steps, row.design, "").failure)
+		})
+	}
 }
 
 var replayCommand = regexp.MustCompile(`\nreplay: WLMSIM_CASE='(.+)' WLMSIM_SCHEDULE='(.+)' go test .* -run '\^Test.*$`)
@@ -158,7 +210,9 @@ func TestSuitePassesSoundLimiters(t *testing.T) {
 			require.Empty(t, r.failure)
 			assert.Regexp(t, `^no failure found in \d+ cases and \d+ schedules`, r.log)
 			assert.LessOrEqual(t, strings.Count(r.log, "\n"), 4, r.log)
-			assert.Equal(t, strings.Contains(row.name, "tick"), strings.Contains(r.log, "the longest searches"), r.log)
+			if row.name != "janitor beside a ticker" { // Only some of its cases get every tick.
+				assert.Equal(t, strings.Contains(row.name, "ticks"), strings.Contains(r.log, "the longest searches"), r.log)
+			}
 		})
 	}
 }
@@ -172,10 +226,6 @@ func TestGoroutinesOfAPluginCostFewCases(t *testing.T) {
 		return n
 	}
 	assert.Greater(t, cases(besideATicker(flushing)), cases(queueing)/5)
-}
-
-func TestWaitForATokenIsNoLostWakeUp(t *testing.T) {
-	assert.Empty(t, runCase(t, "search end search", pacing, "").failure)
 }
 
 // This limiter takes other steps each time, because it keeps state outside the plugin's function.

@@ -22,6 +22,8 @@ const (
 	// everyTickOneIn says how few of the cases without a race get every tick, for the bugs that take many ticks to
 	// show. They use about half of the budget of such cases.
 	everyTickOneIn = 8
+	// maxSlowTimerSteps bounds the steps that the ticks until a slow timer would take without hurry.
+	maxSlowTimerSteps = 250_000
 	// stepsPerTick is about how many steps one tick takes.
 	stepsPerTick = 4
 )
@@ -37,9 +39,9 @@ func (s *suite) exploreBesideTickers(c testCase) *gotest.CaseFailure {
 	}
 
 	// If the failure does not recur, the limiter needs all its ticks, unless this run has not waited as long.
-	before := s.shortenedWaits
+	before := s.shortened
 	f := s.explore(c, false, confirmingWork)
-	s.hurries = s.shortenedWaits > before
+	s.hurries = s.shortened > before
 	return f
 }
 
@@ -84,7 +86,7 @@ func (d *driver) awaitSlowTimer() {
 	interleave.Setup(func() { d.scheduler.Suspend(nil) })
 
 	ticks := int((time.Since(d.began) + next) / max(d.tickPeriod(), 1))
-	if next == 0 || ticks*len(d.tickers)*stepsPerTick > maxScheduleSteps/4 {
+	if next == 0 || ticks*len(d.tickers)*stepsPerTick > maxSlowTimerSteps {
 		time.Sleep(d.scheduler.NextTimer())
 		return
 	}
