@@ -49,9 +49,9 @@ type driver struct {
 	draining  atomic.Bool // While draining is set, a search ends as soon as it can.
 
 	hurried bool // See tickers.go.
-	// See wakeup.go for these two.
-	forgotten  forgottenWaiters
-	idleWaiter *idleWaiter
+	// See wakeup.go for these three.
+	noted, toProbe forgottenWaiters
+	idleWaiter     *idleWaiter
 }
 
 func newDriver(t testing.TB, s *suite) *driver {

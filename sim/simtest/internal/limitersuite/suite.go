@@ -127,10 +127,11 @@ func (s *suite) try(c testCase) {
 // explore runs a case under many schedules, for about maxWork steps. It returns nil if all of them pass.
 func (s *suite) explore(c testCase, hurried bool, maxWork int) *gotest.CaseFailure {
 	s.cases.Helper()
-	forgotten := forgottenWaiters{}
+	// The waiters that one exploration notes are probed only in the next, or its schedules would not repeat.
+	noted, toProbe := forgottenWaiters{}, forgottenWaiters(nil)
 	play := func(t testing.TB) {
 		d := s.newCase(t)
-		d.hurried, d.forgotten = hurried, forgotten
+		d.hurried, d.noted, d.toProbe = hurried, noted, toProbe
 		d.play(c)
 	}
 	s.shortfall = nil
@@ -140,8 +141,9 @@ func (s *suite) explore(c testCase, hurried bool, maxWork int) *gotest.CaseFailu
 		s.shortfall = nil
 		f = s.exploreBody(maxWork, play)
 	}
-	if f == nil && len(forgotten) > 0 {
-		f = s.exploreBody(maxWork, play) // The same schedules now put those waiters to the test.
+	if f == nil && len(noted) > 0 {
+		noted, toProbe = forgottenWaiters{}, noted
+		f = s.exploreBody(maxWork, play)
 	}
 	return f
 }

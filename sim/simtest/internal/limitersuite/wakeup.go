@@ -39,7 +39,7 @@ func (d *driver) watchIdleWaiter() {
 	if b, limit := bucketOf(d.latest, w.group, w.user); b != w.bucket || limit != w.limit || w.deadline > 0 {
 		return
 	}
-	waited, known := d.forgotten[schedule]
+	waited, known := d.toProbe[schedule]
 	if !known {
 		d.idleWaiter = &idleWaiter{w, schedule, d.now()}
 		return
@@ -68,6 +68,6 @@ func (d *driver) noteForgottenWaiter() {
 		return c.granted && w.since.before(c.returned) && c.returned.at <= w.returned.at
 	})
 	if !grantedMeanwhile && w.waited() > limiterjudge.ShortWait && w.since.at <= w.sent+w.waited()/2 {
-		d.forgotten[w.schedule] = w.waited()
+		d.noted[w.schedule] = w.waited()
 	}
 }
