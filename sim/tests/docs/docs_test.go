@@ -18,8 +18,9 @@ import (
 	"github.com/wlmsim/wlmsim/internal/testenv"
 )
 
-// testNamePattern matches the name of a test or benchmark.
-var testNamePattern = regexp.MustCompile(`\b(?:Test|Benchmark)[A-Z]\w*`)
+// testNamePattern matches the name of a test or benchmark. After a package's name, as in fstest.TestFS, it is that of
+// an ordinary function.
+var testNamePattern = regexp.MustCompile(`(?:\b[a-z]+\.)?\b(?:Test|Benchmark)[A-Z]\w*`)
 
 // javaBlockPattern matches a block of Java code, whose test names are OpenSearch's.
 var javaBlockPattern = regexp.MustCompile("(?s)```java.*?```")
@@ -31,7 +32,8 @@ var scenarioPathPattern = regexp.MustCompile(`\b(?:scenarios|sim|internal)/[\w/.
 func missingTests(page string, tests map[string]bool) []string {
 	var notFound []string
 	for _, name := range testNamePattern.FindAllString(page, -1) {
-		if !tests[name] && !strings.Contains(page, "func "+name+"(") && !slices.Contains(notFound, name) {
+		exists := tests[name] || strings.Contains(name, ".") || strings.Contains(page, "func "+name+"(")
+		if !exists && !slices.Contains(notFound, name) {
 			notFound = append(notFound, name)
 		}
 	}
@@ -105,7 +107,7 @@ func TestPagesNameOnlyExistingTestsAndScenarios(t *testing.T) {
 func TestUnknownTestNameIsReported(t *testing.T) {
 	tests := testsBelow(t, ".")
 	require.Equal(t, []string{"TestThatNobodyWrote", "BenchmarkOfNothing"},
-		missingTests("`x` TestPagesNameOnlyExistingTestsAndScenarios, TestThatNobodyWrote; TestThatNobodyWrote, BenchmarkOfNothing", tests))
+		missingTests("`fstest.TestFS` TestPagesNameOnlyExistingTestsAndScenarios, TestThatNobodyWrote; TestThatNobodyWrote, BenchmarkOfNothing", tests))
 }
 
 func TestUnknownScenarioPathIsReported(t *testing.T) {
