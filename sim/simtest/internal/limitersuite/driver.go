@@ -28,6 +28,7 @@ const (
 	maxRepeatSteps = 100_000               // The repetitions of a moment end early after this many steps.
 	maxPollSteps   = 20_000                // A moment is repeated less often if its waiters could take more steps in a second.
 
+	usualUser = "alice"
 	anonymous = "nobody" // The searches of this user have no principal.
 )
 
@@ -155,7 +156,11 @@ func (d *driver) start() {
 			prev = u.state
 		}
 	}()
-	first := d.enqueue("the node starts")
+	what := "the node starts"
+	if _, limit := bucketOf(d.latest, "g", usualUser); limit > 0 {
+		what += fmt.Sprint(", and group g has node_limit ", limit)
+	}
+	first := d.enqueue(what)
 	time.Sleep(tick)
 	d.pause(time.Minute, first.isNotified)
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/sim/interleave"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
@@ -15,6 +16,8 @@ const (
 	// timers use up maxDrainSteps before that, minIdleWait is enough for a failure.
 	maxIdleWait, minIdleWait = time.Hour, 5 * time.Minute
 	maxDrainSteps            = 250_000
+	// lightLoad is how many quick searches a queue gets to forget the slow ones.
+	lightLoad = 256
 	// timePerRelease is how long a limiter's worker may take for each release of a backlog.
 	timePerRelease = 20 * time.Millisecond
 )
@@ -57,11 +60,49 @@ func (d *driver) finish() {
 		// If more than the extra searches wait, a permit may be lost. The judge excuses the last second before their
 		// cancellation, in which each of them may have held the permit.
 		d.pause(2*quiet, func() bool { return d.count(waiting) <= extra })
+		d.checkQueue()
 	}
 	d.cancelAll()
 	if d.slow {
 		d.sleep(quiet) // Let the last releases reach a store that outlives the case.
 	}
+}
+
+// checkQueue checks that a search may still wait in the bucket that [driver.fill] has filled last. A queue may close
+// for a while after an overload, so it first gets time and a light load to reopen.
+func (d *driver) checkQueue() {
+	denied := d.deniedItsPlace()
+	if denied == nil {
+		return
+	}
+	d.drain()
+	d.wait(time.Hour)
+	for range lightLoad {
+		d.reach(denied)
+	}
+	d.sleep(quiet)
+	d.fill()
+	if denied = d.deniedItsPlace(); denied != nil {
+		d.fail(denied.returned, ruleQueues, "%v was denied at once although the queue was empty; earlier searches could wait.\n"+
+			"That still happened after a long pause and a light load, which is not shown.", denied)
+	}
+}
+
+// deniedItsPlace returns the latest search if it was denied at once while none was waiting, and an equal search has
+// left the queue before. Otherwise it returns nil.
+func (d *driver) deniedItsPlace() *call {
+	last := d.calls[len(d.calls)-1]
+	if !d.alwaysQueues || last.phase() != ended || d.count(waiting) > 0 {
+		return nil
+	}
+	interleave.Setup(func() {}) // This lets the race detector see that the fields of ended searches have been written.
+	leftTheQueue := func(c *call) bool {
+		return c.phase() == ended && !c.lost && c.bucket == last.bucket && c.user == last.user && c.limit == last.limit && c.waited() > 0
+	}
+	if last.granted || last.waited() > 0 || !slices.ContainsFunc(d.calls, leftTheQueue) {
+		return nil
+	}
+	return last
 }
 
 // backlog returns how many releases a limiter's worker may have to catch up on. It is 0 for a small
@@ -75,7 +116,7 @@ func (d *driver) backlog() (n int) {
 
 // probed returns one search of each of the first buckets that the case has used, and that still have a limit.
 func (d *driver) probed() (calls []*call) {
-	for _, c := range append(slices.Clip(d.calls), &call{group: "g", user: "alice"}) {
+	for _, c := range append(slices.Clip(d.calls), &call{group: "g", user: usualUser}) {
 		b, limit := bucketOf(d.latest, c.group, c.user)
 		known := slices.ContainsFunc(calls, func(other *call) bool { return other.bucket == b })
 		if limit > 0 && !known && len(calls) < maxProbed {

@@ -163,3 +163,14 @@ func (c *call) bucketName() string {
 	}
 	return fmt.Sprintf("%s %q of group %s", c.bucket.By, c.bucket.Principal, c.group)
 }
+
+// unusualUser names the user of a search for a report, unless that is the usual user or the bucket names it.
+func (c *call) unusualUser() string {
+	switch {
+	case c.user == usualUser || c.bucket.Principal != "":
+		return ""
+	case c.user == anonymous:
+		return " (anonymous)"
+	}
+	return fmt.Sprintf(" (user %q)", c.user)
+}

@@ -390,9 +390,7 @@ func choosy(mayWait func(ctx context.Context, sinceLastGrant time.Duration) bool
 			var lastGrant atomic.Int64
 			return simtest.Plugin{Limiter: limiterFunc(func(ctx context.Context, b wlm.Bucket, limit int) (func(), bool) {
 				if !mayWait(ctx, time.Since(time.Unix(0, lastGrant.Load()))) {
-					var giveUp context.CancelFunc
-					ctx, giveUp = context.WithCancel(ctx)
-					giveUp()
+					ctx = endedContext(ctx)
 				}
 				release, ok := q.Acquire(ctx, b, limit)
 				if ok {
@@ -402,6 +400,31 @@ func choosy(mayWait func(ctx context.Context, sinceLastGrant time.Duration) bool
 			})}
 		}, simtest.LimiterOptions{}
 	}
+}
+
+// closing lets no search wait for ten minutes after one has waited in vain.
+func closing(string) (plugin, simtest.LimiterOptions) {
+	return func(context.Context, string) simtest.Plugin {
+		q := newQueue("")
+		var closedUntil atomic.Int64
+		return simtest.Plugin{Limiter: limiterFunc(func(ctx context.Context, b wlm.Bucket, limit int) (func(), bool) {
+			began := time.Now()
+			if began.UnixNano() < closedUntil.Load() {
+				ctx = endedContext(ctx)
+			}
+			release, ok := q.Acquire(ctx, b, limit)
+			if !ok && time.Since(began) >= q.timeout {
+				closedUntil.Store(time.Now().Add(10 * time.Minute).UnixNano())
+			}
+			return release, ok
+		})}
+	}, simtest.LimiterOptions{}
+}
+
+func endedContext(parent context.Context) context.Context {
+	ctx, cancel := context.WithCancel(parent)
+	cancel()
+	return ctx
 }
 
 // rationing is a queue without a timeout, whose third search must first wait for two minutes.

@@ -51,7 +51,8 @@ func (d *driver) checkRecovery(broken rule) {
 			d.suite.shortfall = &shortfall{kind, d.latest, searches}
 			return
 		default:
-			d.fail(d.now(), broken, "%s grants only %d of %d permits, even after %v of light load",
+			d.fail(d.now(), broken, "%s grants only %d of %d permits at a time, even after %v of light load.\n"+
+				"That load follows these events, and is not shown.",
 				p.bucketName(), got, want, time.Since(began).Round(time.Second))
 			return
 		}

@@ -23,15 +23,15 @@ func (s *suite) fail(c testCase, f *gotest.CaseFailure) {
 	paragraphs := describeFailure(f)
 	if v := at.ledger.broken; v != nil && f.Asserted {
 		paragraphs, at.events = []string{at.ledger.explain(v)}, v.when.order
-		if v.rule == ruleCancels || v.rule == ruleSurvives {
-			paragraphs[0] += f.Text // This says where the goroutines are blocked, if any still is.
+		if _, blocked, ok := strings.Cut(f.Text, "\n\n"); ok && (v.rule == ruleCancels || v.rule == ruleSurvives) {
+			paragraphs = append(paragraphs, blocked) // This says where the goroutines that never ended are blocked.
 		}
 	}
 	if timeline := at.ledger.timeline(at.events); timeline != "" {
 		paragraphs = append(paragraphs, timeline)
 	}
 	if f.Table != "" {
-		paragraphs = append(paragraphs, "the failure needs this order of steps:\n"+f.Table)
+		paragraphs = append(paragraphs, "it failed in this order of steps:\n"+f.Table)
 	}
 	s.cases.Fatalf("%s\n\nreplay: %s='%s' %s", strings.Join(paragraphs, "\n\n"), CaseVariable, c, f.Replay)
 }
@@ -58,7 +58,7 @@ func (l *ledger) explain(v *violation) string {
 		lines = append(lines, "That still happened after all searches had ended, so a permit may be lost or miscounted.")
 	}
 	if !l.holdsBack && (hadRoom || v.rule == ruleReturns || v.rule == ruleQueues) {
-		lines = append(lines, "A limiter that holds permits back on purpose needs LimiterOptions.HoldsBack.")
+		lines = append(lines, "Only if that is intended, as in an adaptive limiter, set LimiterOptions.HoldsBack. It hides some bugs.")
 	}
 	return strings.Join(lines, "\n")
 }
@@ -86,13 +86,15 @@ func (l *ledger) timeline(events int) string {
 		}
 	}
 	for _, c := range l.calls {
-		request := fmt.Sprintf("%v calls Acquire for %s with limit %d", c, c.bucketName(), c.limit)
+		request := fmt.Sprintf("%v%s calls Acquire for %s with limit %d", c, c.unusualUser(), c.bucketName(), c.limit)
 		if c.deadline > 0 {
 			request += fmt.Sprint(" and a deadline at ", c.deadline)
 		}
 		result := "gets no permit"
 		if c.granted {
 			result = "gets a permit"
+		} else if c.deadline > 0 && c.deadline <= c.returned.at {
+			result = "reaches its deadline"
 		}
 		if follows(c.returned, c.began) {
 			add(c.returned, "%s, and %s", request, result)

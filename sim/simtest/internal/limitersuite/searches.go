@@ -31,7 +31,7 @@ func (d *driver) cancel(c *call) {
 
 // search starts a search. It reads the published state, unless read is set.
 func (d *driver) search(verb, group, user string, read *stateUpdate) {
-	c := &call{number: len(d.calls) + 1, group: group, user: cmp.Or(user, "alice"), end: make(chan struct{})}
+	c := &call{number: len(d.calls) + 1, group: group, user: cmp.Or(user, usualUser), end: make(chan struct{})}
 	c.sent = time.Since(d.began)
 	if user == "new" {
 		c.user = fmt.Sprint("dashboards-service-", c.number)

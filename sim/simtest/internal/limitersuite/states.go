@@ -44,7 +44,7 @@ func (d *driver) command(verb, arg string) cluster.Command {
 
 func describeUpdate(verb, arg string) string {
 	if arg == "0" {
-		return "group g loses its limits"
+		return "group g loses its limit"
 	}
 	return map[string]string{
 		"limit": "group g gets node_limit " + arg, "by": "group g is limited by " + arg,

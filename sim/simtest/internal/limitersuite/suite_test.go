@@ -96,11 +96,12 @@ var bugs = []struct {
 	{4, adapting, "never wakes", "search search end", "search 2 was not woken"},
 	{4, besideATicker(adapting), "checks and then waits", "search race end+search", "search 2 was not woken"},
 	{5, queueing, "keeps a place", "search search search+cancel*9 cancel wait:3s", "although the queue was empty"},
-	{6, queueing, "ignores the context", "search search cancel", "after its context ended"},
+	{5, queueing, "keeps a place", "search search+timeout*10 timeout", "still happened after a long pause"},
+	{6, queueing, "ignores the context", "search search cancel", "after its context ended\n"},
 	{7, storing, "never expires", "search crash", "grants only 0 of 1 permits(?s:.*)the node crashes"},
-	{8, queueing, "needs a user", "search:nobody", `panic: .*index out of range(?s:.*)search 1 calls Acquire for group g with limit 1\n\n`},
+	{8, queueing, "needs a user", "search:nobody", `panic: .*index out of range(?s:.*)search 1 \(anonymous\) calls Acquire for group g with limit 1\n\n`},
 	{8, queueing, "fails at a deletion", "search delete", `listener "mine" returned an error: the group is in use`},
-	{8, flushing, "flushes to nobody", "search search race", "goroutine leak(?s:.*)needs this order of steps"},
+	{8, flushing, "flushes to nobody", "search search race", "goroutine leak(?s:.*)in this order of steps"},
 	{8, queueing, "stays locked", "search search", `has not returned(?s:.*)blocked in Mutex.Lock at \S*limiters_test.go`},
 	{8, queueing, "leaves a goroutine", "search", "goroutine leak: the plugin's context has ended(?s:.*)IgnoreLeaks"},
 }
@@ -163,6 +164,7 @@ func TestUnusualButSoundLimiterPasses(t *testing.T) {
 		{"wait for a token", pacing, "search end search"},
 		{"queue for named users", choosy(named), "search:nobody search cancel"},
 		{"queue behind young searches", choosy(promising), "search search cancel"},
+		{"queue that closes after a timeout", closing, "search search timeout"},
 		{"long timeouts beside a ticker", besideATicker(choosy(always)), "search search+timeout*300"},
 		{"leases that a timer renews", renewing, "search crash"},
 	} {
@@ -187,7 +189,7 @@ func TestSuiteFindsEachBugAndReplaysIt(t *testing.T) {
 
 			t.Setenv(simtest.ScheduleVariable, command[2])
 			again := runCase(t, command[1], row.design, row.bug).failure
-			beforeTable := func(report string) string { return strings.Split(report, "the failure needs")[0] }
+			beforeTable := func(report string) string { return strings.Split(report, "it failed in this order")[0] }
 			assert.Equal(t, beforeTable(failure), beforeTable(again))
 		})
 	}
@@ -342,20 +344,4 @@ func TestGuideHasTheContract(t *testing.T) {
 		list += fmt.Sprintf("%d. %s\n", i+1, rule)
 	}
 	assert.Contains(t, strings.ReplaceAll(string(guide), "`", ""), "\n\n"+list+"\n")
-}
-
-// BenchmarkSoundLimiter runs the whole suite. It uses one processor, so on an idle machine its time is CPU time.
-func BenchmarkSoundLimiter(b *testing.B) {
-	needOverlay(b)
-	for _, row := range []struct {
-		name   string
-		design design
-	}{{"queue", queueing}, {"adaptive", adapting}, {"ticker", besideATicker(queueing)}} {
-		b.Run(row.name, func(b *testing.B) {
-			for b.Loop() {
-				p, o := row.design("")
-				require.Empty(b, record(b, p, o).failure)
-			}
-		})
-	}
 }
