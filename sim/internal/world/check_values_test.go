@@ -50,7 +50,9 @@ func TestExpectationOfAStepHasItsKindTimeAndValues(t *testing.T) {
 func TestHangHasTheTimeOfTheRequestWithoutAResponse(t *testing.T) {
 	const steps = "steps: [{at: 0s, search: throttled, group: g, via: d1}, {at: 1s, search: stuck, group: g, via: m1}]"
 	r := run(t, twoPermits+steps, func(o *world.Options) {
-		o.Plugin = func(_ context.Context, name string) node.Plugin { return node.Plugin{Limiter: hangingLimiter{name}} }
+		o.Plugin = func(_ context.Context, name string) node.Plugin {
+			return node.Plugin{Limiter: &hangingLimiter{node: name}}
+		}
 	})
 	require.Equal(t, check.Time{Elapsed: time.Second, Valid: true}, settlesOf(r).At)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -103,10 +104,18 @@ func TestDelayBeyondTheRunLimitIsInconclusive(t *testing.T) {
 	}
 }
 
-// hangingLimiter never answers the searches of its node if that is m1, and otherwise throttles them.
-type hangingLimiter struct{ node string }
+// hangingLimiter never answers the searches of its node if that is m1, and otherwise throttles them. It grants the
+// permits of the last count, whose calls have a user. A run would otherwise go on while it waits for a recovery.
+type hangingLimiter struct {
+	node string
+	held atomic.Int64
+}
 
-func (l hangingLimiter) Acquire(ctx context.Context, _ wlm.Bucket, _ int) (func(), bool) {
+func (l *hangingLimiter) Acquire(ctx context.Context, _ wlm.Bucket, limit int) (func(), bool) {
+	if _, hasUser := wlm.PrincipalFrom(ctx); hasUser && l.held.Load() < int64(limit) {
+		l.held.Add(1)
+		return func() { l.held.Add(-1) }, true
+	}
 	if l.node == "m1" {
 		<-ctx.Done()
 	}
@@ -127,7 +136,9 @@ func TestHangingNodeFailsBesideWaitingClients(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := run(t, twoPermits+c.text, func(o *world.Options) {
-				o.Plugin = func(_ context.Context, name string) node.Plugin { return node.Plugin{Limiter: hangingLimiter{name}} }
+				o.Plugin = func(_ context.Context, name string) node.Plugin {
+					return node.Plugin{Limiter: &hangingLimiter{node: name}}
+				}
 			})
 			settles := settlesOf(r)
 			require.Equal(t, check.Failed, settles.Verdict)
