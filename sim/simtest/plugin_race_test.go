@@ -256,7 +256,8 @@ func TestNodeFindsARaceInTheNodeBesideALargeLimiter(t *testing.T) {
 		n.Search(slow)
 		n.Search(slow)
 	}
-	f := exploreWithoutSamples(t, interleave.Options{Schedules: 200}, afterShards(16, expectsNewerLimit), twoUpdates)
+	// The bounded search gives up if the first schedule has more alternatives than the budget. It has about 200.
+	f := exploreWithoutSamples(t, interleave.Options{Schedules: 400}, afterShards(16, expectsNewerLimit), twoUpdates)
 	require.Contains(t, f.text, "the updates were reordered")
 	require.Regexp(t, `found in schedule [12]\d\b`, f.text)
 }
