@@ -8,7 +8,6 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/internal/world"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -61,7 +60,9 @@ steps:
 }
 
 func TestLinkStepWithoutEffectCanBeDeleted(t *testing.T) {
-	testenv.Slow(t)
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	without, _ := runWithStep(t, lateRequest, "")
 	rapid.Check(t, func(t *rapid.T) {
 		peer := rapid.SampledFrom([]string{"m1", "d1", "c2", "rest"}).Draw(t, "peer")
