@@ -59,7 +59,9 @@ func TestSeedIsSkippedOnlyIfItWouldRepeatTheFirstRun(t *testing.T) {
 func mediumLog() string { return ordinaryLog(26_000) }
 
 func TestMediumLogGetsTheSameLimitFromFewerRuns(t *testing.T) {
-	testenv.Slow(t)
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	withNodes, withoutNodes := importLog(t, mediumLog(), nil), importLog(t, strings.Replace(mediumLog(), "node", "x", 1), nil)
 	limits := map[string]int{}
 	for _, row := range []struct{ name, path, workers string }{
@@ -86,7 +88,9 @@ func TestMediumLogGetsTheSameLimitFromFewerRuns(t *testing.T) {
 }
 
 func TestMediumLogKeepsItsRunsUnlessTheCountDecides(t *testing.T) {
-	testenv.Slow(t)
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	const limit = "groups.logs.node_limit=3"
 	log := mediumLog()
 	for _, row := range []struct {
