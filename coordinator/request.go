@@ -35,6 +35,9 @@ type Request struct {
 	Service     cluster.ServiceTime
 	// SlowestShard, if positive, replaces the service time of one of the shards, to simulate a straggler.
 	SlowestShard time.Duration
+	// MinDuration, if positive, is how long a search takes at least from its admission, unless it has no shard, or
+	// one fails or times out. It lets a replay reproduce a logged duration wherever the shards are.
+	MinDuration time.Duration
 	// AllowPartial lets the search succeed although some shards fail. If it is nil, the cluster's
 	// setting decides.
 	AllowPartial *bool
