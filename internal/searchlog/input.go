@@ -5,6 +5,31 @@ import (
 	"os"
 )
 
+// Opener opens a log at its start.
+type Opener func() (io.ReadCloser, error)
+
+// FileError is the error for a log that cannot be opened, read to its end or closed, whatever its content.
+type FileError struct{ error }
+
+// Unwrap returns the error of the [Opener], or of the file that it has returned.
+func (e FileError) Unwrap() error { return e.error }
+
+// finishReading closes a file after a pass over it that has ended with passErr. After a successful pass, it first
+// reads any remaining bytes, because the [Opener] may check the file's whole content.
+func finishReading(file io.ReadCloser, passErr error) error {
+	var err error
+	if passErr == nil {
+		_, err = io.Copy(io.Discard, file)
+	}
+	if closeErr := file.Close(); closeErr != nil {
+		err = closeErr
+	}
+	if err != nil {
+		return FileError{err}
+	}
+	return nil
+}
+
 // source counts the bytes that are read from a file, before decompression.
 type source struct {
 	from       io.Reader

@@ -39,11 +39,9 @@ func TestJoinedRecordsAreReadOrReported(t *testing.T) {
 		{"EVENTS\t1\t" + access + "\t2", 1, 1},
 		{strings.Replace(slow, `"size"`, fmt.Sprintf("%q", "\t"+slow), 1), 1, 1},
 	} {
-		imported, replayed := read(t, row.line, searchlog.Options{}), readTrace(t, row.line)
+		imported := read(t, row.line, searchlog.Options{})
 		require.Len(t, imported.Searches, row.imported, row.line)
 		require.Equal(t, row.imported < row.records, imported.Joined.Lines == 1, row.line)
-		require.Len(t, replayed.Searches, 1, row.line)
-		require.Equal(t, row.records > 1, replayed.Joined.Lines == 1, row.line)
 	}
 
 	lastOfThreeIsUnread := `{"user":"a","time":"1s","took":9}` + object + ", " + object

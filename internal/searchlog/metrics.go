@@ -19,7 +19,7 @@ var aggregateName = regexp.MustCompile(
 // Either the times are whole seconds and a field is named like an aggregate (see [aggregateName]), or the interval
 // is at least 10 s and there are no users.
 func (r *reader) looksLikeMetrics() bool {
-	if r.hasOwnFormat() || !r.Dated || r.options.KeepTimes {
+	if r.hasOwnFormat() || r.HasTraceColumns || !r.Dated || r.options.KeepTimes {
 		return false
 	}
 	rows := map[time.Duration]int{}

@@ -140,7 +140,7 @@ func TestATypeColumnDoesNotHideAUsersSearches(t *testing.T) {
 }
 
 func TestOnePreciseTimeDoesNotHideWholeSeconds(t *testing.T) {
-	text := "time\n2026-03-17T08:59:58.415Z\n"
+	text := "timestamp\n2026-03-17T08:59:58.415Z\n"
 	for i := range 90 {
 		text += fmt.Sprintf("2026-03-17T09:00:%02dZ\n", i/3)
 	}
@@ -189,7 +189,7 @@ func TestUnmappedPathsAreReportedOnlyIfMappingThemChangesTheSearches(t *testing.
 		{name: "a scroll", rows: manySearches + "2,a,/a/_search?scroll=1m", changes: true, onlySearches: true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			text := "time,index,Ziel\n" + c.rows
+			text := "timestamp,index,Ziel\n" + c.rows
 			log := read(t, text, searchlog.Options{})
 			mapped := read(t, text, searchlog.Options{Fields: map[string]string{"path": "Ziel"}})
 			require.Equal(t, c.changes, !reflect.DeepEqual(log.Searches, mapped.Searches))

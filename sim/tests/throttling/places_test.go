@@ -118,7 +118,7 @@ func (f file) assertImported(t *testing.T) {
 	require.NoError(t, err)
 	c := importer.Cluster{Groups: make([]importer.Group, 1)}
 	require.NoError(t, json.Unmarshal(body, &c.Groups[0]))
-	imported := c.Draft(1).File.Groups[0].Create()
+	imported := c.Draft(1, true).File.Groups[0].Create()
 	assert.Equal(t, created.Throttling, imported.Throttling, "see importer.Group and sim/internal/sizing/importer/groups.go")
 }
 

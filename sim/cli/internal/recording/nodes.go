@@ -17,7 +17,7 @@ const (
 	maxManagers = 9 // the most cluster managers that a scenario can have
 	// replayLatency is the one-way latency of a replay's network, which models the loopback interface. It errs on
 	// the short side: if a live search ended before the next search began, it must do so in the replay too.
-	replayLatency = 50 * time.Microsecond
+	replayLatency = time.Duration(scenario.LoopbackLatency)
 )
 
 // nodesOf describes the nodes that o starts.

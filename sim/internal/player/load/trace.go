@@ -21,11 +21,17 @@ func (p *Plan) replay(s *Planned, row *scenario.Traced) {
 	// A logged duration includes the round trips of the query and fetch phases, so subtract those to get the
 	// slowest shard's time. Subtract another nanosecond, so that the search ends before another one that starts
 	// exactly at its logged end.
-	network := time.Duration(p.latency.Min + p.latency.Max)
+	duration, roundTrip := row.Duration-1, time.Duration(p.latency.Min+p.latency.Max)
+	if p.latency.Max > scenario.LoopbackLatency {
+		// On a slower network, it matters how long these round trips take, and whether the search makes them at all:
+		// its shards may be on its coordinator. So allow for the slowest, and let the coordinator wait for the rest.
+		roundTrip, s.MinDuration = 2*time.Duration(p.latency.Max), duration
+	}
+	network := roundTrip
 	if *p.spec.Size > 0 {
 		network *= 2
 	}
-	s.SlowestShard = max(1, row.Duration-network-1)
+	s.SlowestShard = max(1, duration-network)
 	s.ServiceTime = min(max(0, row.ServiceTime), s.SlowestShard)
 }
 

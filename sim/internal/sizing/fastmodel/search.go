@@ -33,6 +33,7 @@ type search struct {
 	// slowestShard is set if the search is replayed from a log that gives its total duration. The query
 	// of this one shard then takes long enough to make up that duration.
 	slowestShard *shard
+	admittedAt   time.Duration
 
 	lastTask    *task // The search's newest task heads a list of all its tasks.
 	outstanding int   // The search waits for the responses of this many tasks.
@@ -81,6 +82,7 @@ func (s *search) admit() {
 	permit, err := s.acquirePermits()
 	var onPool bool
 	onPool, s.poolMayReject = permit.Handoff()
+	s.admittedAt = s.now
 	switch {
 	case err != nil:
 		s.respond(load.ResponseTo(err))
@@ -366,6 +368,12 @@ func (s *search) afterFetch(t *task) {
 	case s.outstanding > 0:
 	case s.lacksShards():
 		s.end(s.failureStatus())
+	case s.now < s.admittedAt+s.MinDuration && s.failedShards == 0 && !s.timedOut:
+		s.after(s.admittedAt+s.MinDuration-s.now, eventFunc(func() {
+			if !s.cancelled {
+				s.end(http.StatusOK)
+			}
+		}))
 	default:
 		s.end(http.StatusOK)
 	}

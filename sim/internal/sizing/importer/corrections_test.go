@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/internal/searchlog"
 	"github.com/wlmsim/wlmsim/sim/internal/sizing/importer"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -205,22 +206,30 @@ func TestUpstreamsThatNameNoNode(t *testing.T) {
 	require.Contains(t, fmt.Sprint(f.Imported.Warnings), "the same upstream")
 }
 
-func TestNodesOfBothIPVersionsGetAWarning(t *testing.T) {
+func TestOneNodeIsNotTakenForTwo(t *testing.T) {
+	const unclear = 0
 	for _, row := range []struct {
 		first, second string
-		want          bool
+		nodes         int
 	}{
-		{"192.0.2.1:9200", "[2001:db8::1]:9200", true},
-		{"192.0.2.1", "2001:db8::1", true},
-		{"192.0.2.1:9200", "[::ffff:192.0.2.1]:9200", true},
-		{"192.0.2.1:9200", "192.0.2.2:9200", false},
-		{"[2001:db8::1]:9200", "[2001:db8::2]:9200", false},
-		{"127.0.0.1:9200", "[::1]:9201", false},
-		{"127.0.0.1:9200", "[2001:db8::1]:9200", false},
-		{"n1:9200", "[2001:db8::1]:9200", false},
+		{"192.0.2.1:9200", "[2001:db8::1]:9200", unclear},
+		{"192.0.2.1", "2001:db8::1", unclear},
+		{"192.0.2.1:9200", "[::ffff:192.0.2.1]:9200", 1},
+		{"192.0.2.1", "::ffff:192.0.2.1", 1},
+		{"192.0.2.1:9200", "192.0.2.2:9200", 2},
+		{"[2001:db8::1]:9200", "[2001:db8::2]:9200", 2},
+		{"127.0.0.1:9200", "[::1]:9201", 2},
+		{"127.0.0.1:9200", "[2001:db8::1]:9200", 2},
+		{"n1:9200", "[2001:db8::1]:9200", 2},
 	} {
-		f := importFiles(t, fmt.Sprintf("start,took,upstream_addr\n0s,9,%s\n1s,9,%s\n", row.first, row.second))
-		require.Equal(t, row.want, strings.Contains(fmt.Sprint(f.Imported.Warnings), "both IPv4 and IPv6"), row)
+		log := fmt.Sprintf("start,took,upstream_addr\n0s,9,%s\n1s,9,%s\n", row.first, row.second)
+		if row.nodes != unclear {
+			require.Equal(t, row.nodes, importFiles(t, log).Cluster.Data, row)
+			continue
+		}
+		require.Contains(t, refusal(t, searchlog.Options{}, log), "pass --field node=upstream_addr", row)
+		confirmed := searchlog.Options{Fields: map[string]string{"node": "upstream_addr"}}
+		require.Equal(t, 2, importWith(t, confirmed, log).Cluster.Data, row)
 	}
 }
 
@@ -244,7 +253,7 @@ func TestOnlyASecondSourceIsACheck(t *testing.T) {
 	r := readLog(t, lines(50, func(i int) string { return slow("n1", 100*i, 20, 0) }))
 	for want, d := range map[string]*importer.Draft{
 		"^nothing":                  r.Replay(nil, "trace.csv"),
-		"^nothing;":                 steady().watch(t).Draft(1),
+		"^nothing;":                 steady().watch(t).Draft(1, true),
 		"^rate: 10.2/s in the log,": r.Replay(steady().watch(t), "trace.csv"),
 	} {
 		require.NoError(t, d.Verify())

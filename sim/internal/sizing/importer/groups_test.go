@@ -15,7 +15,7 @@ func TestLimitOnNativeMemoryIsLeftOut(t *testing.T) {
 		{"_id": "a", "name": "a", "resiliency_mode": "soft", "resource_limits": object{"cpu": 0.1, "native_memory": 0.2}},
 		{"_id": "b", "name": "b", "resiliency_mode": "soft", "resource_limits": object{"native_memory": 0.2}},
 	}}}
-	text := f.watch(t).Draft(0).Text()
+	text := f.watch(t).Draft(0, true).Text()
 	require.Contains(t, string(text), `group "a" never reaches its limit on "native_memory"`)
 	require.Contains(t, string(text), `group "b" never reaches its limit on "native_memory"`)
 
@@ -36,7 +36,7 @@ func TestImportSaysIfTheClusterEnforcesNoLimit(t *testing.T) {
 			"/_cluster/settings":   object{"persistent": object{"wlm.workload_group.mode": mode}},
 			"/_wlm/workload_group": object{"workload_groups": []object{limited}},
 		}
-		text := string(f.watch(t).Draft(0).Text())
+		text := string(f.watch(t).Draft(0, true).Text())
 		require.Equal(t, mode != "enabled", strings.Contains(text, "limits_not_enforced: true"), text)
 	}
 }

@@ -92,7 +92,7 @@ func TestLateFailureKeepsTheSamples(t *testing.T) {
 			t.Run(test.prefix+" "+name, func(t *testing.T) {
 				seen := watchThrough(t, steady(), test.prefix, test.after, failure)
 				require.InDelta(t, 10, seen.Indices[0].Rate, 0.2)
-				require.Contains(t, warningsOf(t, seen.Draft(40)), test.warning)
+				require.Contains(t, warningsOf(t, seen.Draft(40, true)), test.warning)
 			})
 		}
 	}
@@ -134,7 +134,7 @@ func TestCountersStandInForTheLastListOfIndices(t *testing.T) {
 	unlisted := watchThrough(t, f, "/_cat/indices", sampled, failures["500"])
 	require.Equal(t, "created", listed.Indices[0].Name)
 	require.Equal(t, listed.Indices[1:], unlisted.Indices)
-	require.Contains(t, warningsOf(t, unlisted.Draft(40)), "those created meanwhile are missing (created)")
+	require.Contains(t, warningsOf(t, unlisted.Draft(40, true)), "those created meanwhile are missing (created)")
 }
 
 func TestDroppedOrSlowRequestIsRetried(t *testing.T) {
@@ -157,11 +157,11 @@ func TestDroppedOrSlowRequestIsRetried(t *testing.T) {
 			}
 		},
 	} {
-		require.Empty(t, warningsOf(t, watchThrough(t, f, "/_cat/indices", 0, obstacle).Draft(40)), name)
+		require.Empty(t, warningsOf(t, watchThrough(t, f, "/_cat/indices", 0, obstacle).Draft(40, true)), name)
 	}
 }
 
 func TestClusterIsNotCalledIdleAfterFailedReadings(t *testing.T) {
 	seen := watchThrough(t, fake{indices: []string{"logs"}}, "/", sampled/2, failures["500"])
-	require.ErrorContains(t, seen.Draft(40).Verify(), "but not all readings of the stats counters succeeded")
+	require.ErrorContains(t, seen.Draft(40, true).Verify(), "but not all readings of the stats counters succeeded")
 }

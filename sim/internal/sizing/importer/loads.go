@@ -15,9 +15,14 @@ import (
 )
 
 // Draft returns a scenario with the cluster's nodes, indices, groups and rules, and with generated loads
-// at the measured search rates. The searches are spread evenly over the given number of made-up users.
-func (c *Cluster) Draft(users int) *Draft {
+// at the measured search rates. The searches are spread evenly over the given number of made-up users. The
+// users and roles in the rules become pseudonyms, unless keepNames is true.
+func (c *Cluster) Draft(users int, keepNames bool) *Draft {
 	d := c.newDraft()
+	if !keepNames {
+		// Rename first, so that the loads which stand for a rule's users get the pseudonyms too.
+		pseudonymize(nil, d.File.Rules)
+	}
 	d.File.About = fmt.Sprintf("The searches that a cluster served in %v.", c.Watched.Round(time.Second))
 	d.File.Cluster.Latency = &scenario.Range{
 		Min: scenario.Duration(100 * time.Microsecond),

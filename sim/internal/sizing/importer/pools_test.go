@@ -7,9 +7,11 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/internal/searchlog"
 )
 
-const poolHeader = "time,duration,user,index,node\n"
+const poolHeader = "timestamp,duration,user,index,node\n"
 
 // pool returns the starts of workers that each send one search after another, as a random user to a random
 // index and node.
@@ -76,8 +78,19 @@ func TestSteadyTrafficHidesNoBursts(t *testing.T) {
 		{"a fixed rate of the same user", strings.ReplaceAll(fixedRate, "bob", "ann")},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			draft := readLog(t, poolHeader+test.steady+bursts).Replay(nil, "")
-			require.ErrorContains(t, draft.UnclearTimes, "--time-is end")
+			require.Contains(t, refusal(t, searchlog.Options{}, poolHeader+test.steady+bursts), "--time-is end")
 		})
 	}
+}
+
+// Beside a busier user, the bursts of one user raise only the limit of a group that the cluster has for that user.
+func TestEndsAreAlsoCheckedForTheClustersGroups(t *testing.T) {
+	log := poolHeader + pool(40, 1, 1, 1)
+	for burst := range 2 {
+		for _, took := range []int{60, 130, 330, 700, 1500, 3200} {
+			log += fmt.Sprintf("%dms,%dms,ann,logs,n0\n", 5000*burst+took, took)
+		}
+	}
+	seen := withRules(object{"workload_group": "a", "principal": object{"username": []string{"ann"}}}).watch(t)
+	require.ErrorContains(t, readLog(t, log).Replay(seen, "").UnclearTimes, "--time-is end")
 }

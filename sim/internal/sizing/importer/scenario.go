@@ -31,8 +31,8 @@ type Draft struct {
 	// fills it in.
 	Checked []string
 	Skipped []string
-	// UnclearTimes is set if a log does not say whether its times are starts or ends, and the limit depends on that.
-	// The draft must then not be used. [ReadLogs] cannot report this, since it depends on the cluster's groups.
+	// UnclearTimes is set if a log does not say whether its times are starts or ends, and the limit of one of the
+	// cluster's groups depends on that. The draft must then not be used. [ReadLogs] has checked only the likely limits.
 	UnclearTimes error
 
 	cluster     *Cluster
@@ -216,10 +216,19 @@ func (d *Draft) Text() []byte {
 		out.WriteByte('\n')
 	}
 	if d.File.Imported != nil {
-		out.WriteString("\n# How wlmsim import made this file:\n")
+		out.WriteString("\n" + findingsHeading + "\n")
 		d.writeFindings(&out, "# ", false)
 	}
 	return out.Bytes()
+}
+
+// findingsHeading begins the comments at the end of an imported scenario.
+const findingsHeading = "# How wlmsim import made this file:"
+
+// HasWritten reports whether a scenario with this text seems to come from an import. The key "imported" cannot always
+// tell, since an import that had nothing to doubt omits it.
+func HasWritten(f *scenario.File, text []byte) bool {
+	return f.Imported != nil || bytes.Contains(text, []byte(findingsHeading))
 }
 
 // FirstGroup returns the workload group for which wlmsim import suggests sizing a limit, or "" if there

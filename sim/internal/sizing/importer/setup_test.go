@@ -87,7 +87,7 @@ func importFrom(t *testing.T, f *fake, transport http.RoundTripper) *scenario.Fi
 }
 
 func parseDraft(t *testing.T, seen *importer.Cluster) *scenario.File {
-	file, err := scenario.Parse("imported.yaml", seen.Draft(1).Text())
+	file, err := scenario.Parse("imported.yaml", seen.Draft(1, true).Text())
 	require.NoError(t, err)
 	return file
 }

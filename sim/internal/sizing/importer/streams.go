@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/wlmsim/wlmsim/sim/internal/sizing/rollingindex"
+	"github.com/wlmsim/wlmsim/internal/rollingindex"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 

@@ -82,7 +82,7 @@ func TestCountersBecomeTheSearchesThatNodesCounted(t *testing.T) {
 		"data stream":        {fake{indices: []string{".ds-web-000001", ".ds-web-000002"}, traffic: []traffic{{"*", 9, 80, 160}}}, map[string]float64{"web": 9}},
 		"system index":       {fake{indices: []string{".kibana_1", "2024-logs"}, traffic: []traffic{{".k*", 30, 1, 1}, {"2*", 9, 80, 120}}}, map[string]float64{"2024-logs": 9}},
 	} {
-		d := test.watch(t).Draft(40)
+		d := test.watch(t).Draft(40, true)
 		require.NoError(t, d.Verify(), name)
 		require.Empty(t, d.File.Imported.Warnings, name)
 		require.Equal(t, 13, d.File.Cluster.Workers)
@@ -96,10 +96,10 @@ func TestCountersBecomeTheSearchesThatNodesCounted(t *testing.T) {
 }
 
 func TestVerifyWarnsIfTheSimulationIsFarOff(t *testing.T) {
-	d := fake{indices: []string{"logs"}, traffic: []traffic{{"logs", 10, 5, 900}}}.watch(t).Draft(40)
+	d := fake{indices: []string{"logs"}, traffic: []traffic{{"logs", 10, 5, 900}}}.watch(t).Draft(40, true)
 	require.NoError(t, d.Verify())
 	require.Contains(t, string(d.Text()), "far from what was observed")
-	require.ErrorContains(t, fake{indices: week()}.watch(t).Draft(40).Verify(), "received no searches")
+	require.ErrorContains(t, fake{indices: week()}.watch(t).Draft(40, true).Verify(), "received no searches")
 }
 
 func TestClientCertificateIsPresented(t *testing.T) {

@@ -175,7 +175,7 @@ func dashboardLog(nodeOf func(search int) string) string {
 func noNode(int) string { return "" }
 
 func importWith(t *testing.T, log string, seen *importer.Cluster) string {
-	requests, err := importer.ReadLogs([]string{writeFile(t, log)}, importer.LogOptions{})
+	requests, err := readLogs([]string{writeFile(t, log)}, importer.LogOptions{})
 	require.NoError(t, err)
 	return writeImport(t, requests, seen)
 }
@@ -253,7 +253,7 @@ func TestRuleWithPseudonymsSaysSo(t *testing.T) {
 	seen.Rules = []importer.Rule{rule([]string{"user1"}, nil), rule(nil, []string{"staff*"}), rule(nil, nil)}
 
 	for _, keepNames := range []bool{false, true} {
-		requests, err := importer.ReadLogs([]string{writeFile(t, dashboardLog(noNode))}, importer.LogOptions{KeepNames: keepNames})
+		requests, err := readLogs([]string{writeFile(t, dashboardLog(noNode))}, importer.LogOptions{KeepNames: keepNames})
 		require.NoError(t, err)
 		rules := answer(t, writeImport(t, requests, seen), goal(fewThrottled)).Sizing.Requests[3:]
 		require.Len(t, rules, 3)

@@ -70,7 +70,7 @@ func generatePartialLog(t *testing.T, random *rand.Rand) partialLog {
 			seen.Nodes = append(seen.Nodes, importer.Node{Name: fmt.Sprint("n", i), Data: true, Workers: 500, Queue: 1000, Share: 1.0 / 3})
 		}
 	}
-	requests, err := importer.ReadLogs([]string{writeFile(t, text)}, importer.LogOptions{KeepNames: true})
+	requests, err := readLogs([]string{writeFile(t, text)}, importer.LogOptions{KeepNames: true})
 	require.NoError(t, err)
 	l.path = writeImport(t, requests, seen)
 	return l

@@ -99,7 +99,7 @@ func TestPollsOfAThrottlingGroupLeadToMonitorMode(t *testing.T) {
 	const monitorFirst = `^Next, put the group in monitor mode with the requests below, .* wlmsim import URL --poll$`
 	shop := goal("shop.throttled < 2%")
 	withCluster(t, busyCluster, func(c *simtest.Cluster) {
-		counters := watch(t, c).Draft(1)
+		counters := watch(t, c).Draft(1, true)
 		require.Contains(t, reportOf(counters), `so first put group "shop" in monitor mode`)
 		require.Contains(t, reportOf(counters), `cannot size the per-role limit of group "reports"`)
 		path := writeFile(t, string(counters.Text()))
@@ -138,7 +138,7 @@ func TestGoalOnSearchesInNoGroupNamesTheWayOut(t *testing.T) {
 	orders := goal("orders.throttled < 2%")
 	withCluster(t, busyCluster, func(c *simtest.Cluster) {
 		polls, _ := poll(t, c)
-		for _, path := range []string{polls, writeFile(t, string(watch(t, c).Draft(1).Text()))} {
+		for _, path := range []string{polls, writeFile(t, string(watch(t, c).Draft(1, true).Text()))} {
 			_, err := size.Read(path, orders)
 			require.ErrorContains(t, err, wayOut)
 		}
@@ -168,7 +168,7 @@ load:
 `
 	patterns := map[string]string{"products-v2": `["products","products-v2"]`, "app": `["app-*"]`}
 	withCluster(t, file, func(c *simtest.Cluster) {
-		path := writeFile(t, string(watch(t, c).Draft(1).Text()))
+		path := writeFile(t, string(watch(t, c).Draft(1, true).Text()))
 		var ids []string
 		for group, want := range patterns {
 			requests := answer(t, path, goal(group+".throttled < 2%")).Sizing.Requests

@@ -3,6 +3,7 @@ package size_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -40,31 +41,38 @@ func TestLogOfEndsGivesTheTrueLimitOrIsRefused(t *testing.T) {
 		refused                   bool
 	}{
 		{"nginx", "time,upstream_response_time", endsOfBursts(5, dashboard...), "12", false},
-		{"unknown producer", "time,duration", endsOfBursts(5, dashboard...), "12", true},
+		{"unknown producer", "timestamp,duration", endsOfBursts(5, dashboard...), "12", true},
 		{"named start", "start,duration", endsOfBursts(5, dashboard...), "3", false},
-		{"one permit short", "time,duration", endsOfBursts(30, 50, 400, 410, 420), "4", true},
-		{"burst whose ends lie apart", "time,duration", endsOfBursts(5, 10, 100, 1000), "3", true},
-		{"rare burst", "time,duration", endsOfBursts(1, dashboard...) + quiet, "1", true},
-		{"single worker", "time,duration", worker, "1", false},
-		{"random arrivals", "time,duration", arrivals, "", false},
+		{"one permit short", "timestamp,duration", endsOfBursts(30, 50, 400, 410, 420), "4", true},
+		{"burst whose ends lie apart", "timestamp,duration", endsOfBursts(5, 10, 100, 1000), "3", true},
+		{"rare burst", "timestamp,duration", endsOfBursts(1, dashboard...) + quiet, "1", true},
+		{"single worker", "timestamp,duration", worker, "1", false},
+		{"random arrivals", "timestamp,duration", arrivals, "", false},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			paths := []string{writeFile(t, test.header+",user,index,node\n"+test.rows)}
 			var o importer.LogOptions
 			requests, err := importer.ReadLogs(paths, o)
-			require.NoError(t, err)
-			require.Equal(t, test.refused, requests.Replay(nil, "").UnclearTimes != nil)
-
 			if test.refused {
+				require.ErrorContains(t, err, "--time-is end")
 				o.TimeIs = "end"
 				requests, err = importer.ReadLogs(paths, o)
-				require.NoError(t, err)
-				require.NoError(t, requests.Replay(nil, "").UnclearTimes)
 			}
+			require.NoError(t, err)
 			if test.limit != "" {
 				s := answer(t, writeImport(t, requests, nil), goal("logs.throttled < 1%")).Sizing
 				require.Equal(t, []string{test.limit}, s.Recommended)
 			}
 		})
 	}
+}
+
+// readLogs reads generated logs. The times of a CSV file are starts, which it confirms if they happen to look like ends.
+func readLogs(paths []string, o importer.LogOptions) (*importer.Requests, error) {
+	requests, err := importer.ReadLogs(paths, o)
+	if err != nil && strings.Contains(err.Error(), "--time-is") {
+		o.TimeIs = "start"
+		return importer.ReadLogs(paths, o)
+	}
+	return requests, err
 }

@@ -18,7 +18,7 @@ func (e *explanation) describeMonitoring() (all sentences) {
 	all.add("In _wlm/stats, the group's total_completions must rise, or no search reaches the group.")
 	for _, g := range e.q.goals {
 		if groups := e.limitedGroupsOf(g); groups != nil && g.boundsThrottling() {
-			all.add("%s", e.describeWouldThrottle(g, groups))
+			all.add("%s", e.describeWouldThrottle(g.asThrottled(), groups))
 		}
 	}
 	return all

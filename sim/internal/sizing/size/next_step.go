@@ -123,5 +123,5 @@ func (q *Question) throttledShare() (share float64) {
 // more than half of the percentage that the strictest goal allows.
 func (q *Question) throttlesTooManyForPolls() bool {
 	share := q.throttledShare()
-	return share > negligibleThrottling || q.goals.any(func(g goal) bool { return g.boundsThrottling() && share > g.bound/2 })
+	return share > negligibleThrottling || q.goals.any(func(g goal) bool { return g.boundsThrottling() && share > g.asThrottled().bound/2 })
 }

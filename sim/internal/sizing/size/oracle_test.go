@@ -48,7 +48,7 @@ func oracle(log, index string, limit int) float64 {
 
 // importLog returns the path of the imported scenario.
 func importLog(t testing.TB, log string, seen *importer.Cluster) string {
-	requests, err := importer.ReadLogs([]string{writeFile(t, log)}, importer.LogOptions{Users: 40})
+	requests, err := readLogs([]string{writeFile(t, log)}, importer.LogOptions{Users: 40})
 	require.NoError(t, err)
 	draft := requests.Replay(seen, "trace.csv")
 	require.NoError(t, draft.Verify())

@@ -98,7 +98,7 @@ func describeSite(t *testing.T, c *simtest.Cluster, site, source string, searche
 		}
 		log += fmt.Sprintf("%s,%s,%q,%d,%s\n", stamp(s.start, millis), s.user, s.index, s.took, s.node)
 	}
-	requests, err := importer.ReadLogs([]string{writeFile(t, log)}, importer.LogOptions{KeepNames: true})
+	requests, err := readLogs([]string{writeFile(t, log)}, importer.LogOptions{KeepNames: true})
 	require.NoError(t, err)
 
 	var seen *importer.Cluster
@@ -120,7 +120,7 @@ func describeSite(t *testing.T, c *simtest.Cluster, site, source string, searche
 		if source == "counters" {
 			seen, err = importer.Watch(c.Context(), loginTo(c), siteTime, func(time.Duration) {})
 			require.NoError(t, err)
-			return writeFile(t, string(seen.Draft(1).Text()))
+			return writeFile(t, string(seen.Draft(1, true).Text()))
 		}
 		seen, requests, err = importer.Poll(c.Context(), loginTo(c), siteTime, func(time.Duration, int) {}, func(string) {})
 		require.NoError(t, err)

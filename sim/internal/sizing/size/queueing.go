@@ -7,6 +7,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 	"github.com/wlmsim/wlmsim/sim/internal/player/load"
+	"github.com/wlmsim/wlmsim/sim/internal/sizing/fastmodel"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -14,13 +15,41 @@ import (
 // A logged duration includes the time that the search waited for a thread, but a replay treats all of it as work.
 // So no simulated limit can remove that wait, and search pools of the measured size add it a second time.
 
-// replaysBusyLog reports whether wlmsim import found queueing in the log, and that log is still the only load of an
-// unchanged cluster. With another load or fewer threads, new queues can form, which the simulation must show.
-func (q *Question) replaysBusyLog() bool {
+// replaysLogAlone reports whether a log is the only load of an unchanged cluster. With another load or fewer threads,
+// new queues can form, which the simulation must show.
+func (q *Question) replaysLogAlone() bool {
 	changesCluster := func(set string) bool { return strings.HasPrefix(set, "cluster") }
 	isSameCluster := q.options.Down == "" && !slices.ContainsFunc(q.options.Set, changesCluster)
-	isOnlyLoad := len(q.file.Load) == 1 && q.file.Load[0].Trace != ""
-	return q.hasDistortion(scenario.LogQueueing) && isOnlyLoad && isSameCluster
+	return len(q.file.Load) == 1 && q.file.Load[0].Trace != "" && isSameCluster
+}
+
+// replaysBusyLog reports whether wlmsim import found queueing in the log, and [Question.replaysLogAlone] holds.
+func (q *Question) replaysBusyLog() bool {
+	return q.hasDistortion(scenario.LogQueueing) && q.replaysLogAlone()
+}
+
+// simplifyServedGoals lets a goal such as web.served > 99% count as one on throttling, if the file's search pools
+// serve the whole log without a limit. Only throttling can then miss that goal. That matters for a log with queueing
+// or rounded times, which can be allowed for only if the goals are on throttling.
+func (q *Question) simplifyServedGoals() error {
+	isOnServed := func(g goal) bool { return g.metric.name == "served" && g.op[0] == '>' }
+	isInexact := q.hasDistortion(scenario.LogQueueing) || q.hasDistortion(scenario.LogCoarseTimes)
+	if !q.goals.any(isOnServed) || !isInexact || !q.replaysLogAlone() {
+		return nil
+	}
+
+	unlimited := q.options.filled(q.file)
+	for i := range unlimited.Groups {
+		unlimited.Groups[i].NodeLimit, unlimited.Groups[i].SharedLimit = scenario.NoLimit, 0
+	}
+	r, err := fastmodel.Run(unlimited, q.options.Seed)
+	if err != nil || r.Searches.Served < r.Searches.Sent {
+		return err
+	}
+	for i, g := range q.goals {
+		q.goals[i].poolsServeAll = isOnServed(g)
+	}
+	return nil
 }
 
 // ignoresPools reports whether the simulated search pools must never fill, because they could only repeat the log's

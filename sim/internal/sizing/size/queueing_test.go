@@ -34,7 +34,7 @@ func logOfPool(utilization float64) string {
 
 // importPool imports such a log together with its node, and verifies the scenario as wlmsim import does.
 func importPool(t *testing.T, utilization float64) string {
-	requests, err := importer.ReadLogs([]string{writeFile(t, logOfPool(utilization))}, importer.LogOptions{})
+	requests, err := readLogs([]string{writeFile(t, logOfPool(utilization))}, importer.LogOptions{})
 	require.NoError(t, err)
 	seen := &importer.Cluster{
 		Nodes:   []importer.Node{{Name: "n0", Data: true, Processors: 2, Workers: 4, Queue: 1000, Share: 1}},
@@ -224,8 +224,8 @@ func TestReplayThatCountsMuchQueueingTwiceGivesNoLimit(t *testing.T) {
 		name    string
 		options size.Options
 	}{
-		{"served", goal("logs.served > 98%")},
-		{"listed limits", goal("logs.served > 98%", limitOf("logs")+"=50,500")},
+		{"status_429", goal("logs.status_429 < 2%")},
+		{"listed limits", goal("logs.status_429 < 2%", limitOf("logs")+"=50,500")},
 		{"node down", withDown("c1", goal(fewThrottled))},
 		{"protection with a node down", withDown("c1", goal("web.p95 < 3s"))},
 	} {
@@ -245,8 +245,8 @@ func TestSlightQueueingKeepsItsLimit(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, string(text), "kind: queueing")
 
-	served, throttled := answer(t, path, goal("logs.served > 98%")).Sizing, answer(t, path, goal(fewThrottled)).Sizing
-	require.InDelta(t, number(t, throttled.Recommended[0]), number(t, served.Recommended[0]), 2)
+	any429, throttled := answer(t, path, goal("logs.status_429 < 2%")).Sizing, answer(t, path, goal(fewThrottled)).Sizing
+	require.InDelta(t, number(t, throttled.Recommended[0]), number(t, any429.Recommended[0]), 2)
 }
 
 // The one data node that is left queues for far longer than the log did.
@@ -255,7 +255,7 @@ func TestNodeDownGetsNoLimitIfOnlyItsReplayIsInflated(t *testing.T) {
 	path = editFile(t, path, "workers: 4", "workers: 14")
 	path = editFile(t, path, "logs: {shards: 1}", "logs: {shards: 2, replicas: 1}")
 	path = editFile(t, path, "web: {shards: 1}", "web: {shards: 1, replicas: 1}")
-	s := answer(t, path, goal("logs.served > 98%")).Sizing
+	s := answer(t, path, goal("logs.status_429 < 2%")).Sizing
 	require.NotNil(t, s.Recommended)
 	require.Regexp(t, `The check with node d\d down is inconclusive: this replay counts`, strings.Join(s.Answer, " "))
 }
@@ -282,4 +282,26 @@ func TestQueueingIsJudgedOnTheLogAloneWithTheChosenSettings(t *testing.T) {
 			require.Regexp(t, row.want, answer(t, path, row.options).Sizing.Answer[0])
 		})
 	}
+}
+
+func TestGoalOnServedGetsTheLimitThatABusyLogNeeds(t *testing.T) {
+	path := importPool(t, busy)
+	served := answer(t, path, goal("logs.served > 98%")).Sizing
+	require.Len(t, served.Recommended, 1)
+	limit, log := number(t, served.Recommended[0]), logOfPool(busy)
+	require.Less(t, throttledPercent(searchesOfPool(t, log), limit), 2.0)
+	require.GreaterOrEqual(t, throttledPercent(searchesOfPool(t, log), limit-1), 2.0)
+	require.Contains(t, strings.Join(served.Answer, " "), "total_would_throttle should grow by under 2%")
+
+	// If the pools reject searches, no limit can show that they would be served.
+	rejecting := answer(t, editFile(t, path, "queue: 1000", "queue: 1"), goal("logs.served > 98%")).Sizing
+	require.Empty(t, rejecting.Recommended)
+}
+
+func searchesOfPool(t *testing.T, log string) (searches []realSearch) {
+	for _, line := range strings.Fields(log)[1:] {
+		cells := strings.Split(strings.ReplaceAll(line, "ms", ""), ",")
+		searches = append(searches, realSearch{start: number(t, cells[0]), took: number(t, cells[1]), index: cells[3]})
+	}
+	return searches
 }

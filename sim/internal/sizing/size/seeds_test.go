@@ -133,7 +133,7 @@ func TestGroupsThatShareAGoalGetTheSameLimitsFromFewerRuns(t *testing.T) {
 		}
 	}
 	path := writeWithTrace(t, `
-cluster: {managers: 1, data: 1, workers: 2000, indices: {logs: {shards: 6}}}
+cluster: {managers: 1, data: 1, workers: 2000, latency: 1ms..5ms, indices: {logs: {shards: 6}}}
 groups: {big: {}, small: {}}
 load: {requests: {via: d1, trace: t.csv}}`, trace)
 
@@ -146,7 +146,7 @@ load: {requests: {via: d1, trace: t.csv}}`, trace)
 func TestTraceKeepsItsRunsIfRandomNodesDecide(t *testing.T) {
 	testenv.Slow(t)
 	path := writeWithTrace(t, `
-cluster: {coordinators: 3, data: 3, indices: {logs: {shards: 50}}}
+cluster: {coordinators: 3, data: 3, latency: 10us..20us, indices: {logs: {shards: 50}}}
 groups: {g: {}}
 load: {l: {group: g, via: coordinators, trace: t.csv}}`, "time,duration\n"+strings.Repeat("1s,1ms\n", 1300))
 	for _, row := range []struct {

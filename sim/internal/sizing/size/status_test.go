@@ -55,7 +55,7 @@ func TestSearchesThatAProxyTurnedAwayMakeALowerBound(t *testing.T) {
 	}
 }
 
-// Three searches were in flight together for seconds. They count unless an import has marked them as unserved,
+// Three searches were in flight together for seconds. They count unless they got a 502 or 503,
 // since an outage can make searches pile up.
 func TestLowerBoundCountsLoggedDurations(t *testing.T) {
 	const log = `start,user,path,node,duration,status
@@ -74,5 +74,5 @@ func TestLowerBoundCountsLoggedDurations(t *testing.T) {
 	require.Contains(t, strings.Join(unserved.Answer, "\n"), "3 searches got a 502 or 503")
 
 	require.NoError(t, os.WriteFile(filepath.Join(filepath.Dir(path), "trace.csv"), []byte(log), 0o600))
-	require.Equal(t, []string{"3"}, answer(t, path, goal("logs.throttled <= 0%")).Sizing.AtLeast, "as a load's trace")
+	require.Equal(t, []string{"1"}, answer(t, path, goal("logs.throttled <= 0%")).Sizing.AtLeast, "as a load's trace")
 }

@@ -223,7 +223,7 @@ func TestFilesWithoutNodesGetTheWorstCase(t *testing.T) {
 			}
 			paths = append(paths, writeFile(t, logNaming(searches, func(int) bool { return true })))
 		}
-		requests, err := importer.ReadLogs(paths, importer.LogOptions{})
+		requests, err := readLogs(paths, importer.LogOptions{})
 		require.NoError(t, err)
 		require.Equal(t, []string{want}, answer(t, writeImport(t, requests, nil), goal(fewThrottled)).Sizing.Recommended, node)
 	}
@@ -266,7 +266,7 @@ func TestLoopbackFilesKeepTheirNodesBesideAFileWithoutNodes(t *testing.T) {
 		}
 		paths = append(paths, writeFile(t, logNaming(searches, func(int) bool { return proxy > 0 })))
 	}
-	requests, err := importer.ReadLogs(paths, importer.LogOptions{})
+	requests, err := readLogs(paths, importer.LogOptions{})
 	require.NoError(t, err)
 	require.Contains(t, reportOf(requests.Replay(nil, "trace.csv")), "the coordinator of each search (5 nodes)")
 	require.Equal(t, []string{"4"}, answer(t, writeImport(t, requests, nil), goal(fewThrottled)).Sizing.Recommended)
@@ -275,6 +275,7 @@ func TestLoopbackFilesKeepTheirNodesBesideAFileWithoutNodes(t *testing.T) {
 func TestSlowLogsThatNameTheirNodesGetTheLimitOfANaiveCount(t *testing.T) {
 	forGeneratedCases(t, 2, 10, func(t *testing.T, random *rand.Rand, _ claimCounts) {
 		truth := generateTraffic(random)
+		truth[0].took = 3 // The other durations begin at 101 ms, which alone would look like a threshold.
 		var all []attempt
 		byNode := map[string][]attempt{}
 		for _, s := range truth {

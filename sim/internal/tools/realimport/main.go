@@ -79,7 +79,7 @@ func run(ctx context.Context, jars string, length time.Duration) error {
 
 	fmt.Printf("clients saw %d searches with a median latency of %.0f ms\n",
 		played.Searches.Served, played.Searches.Latency.P50)
-	countersErr := verify("counters", seen.Draft(40))
+	countersErr := verify("counters", seen.Draft(40, true))
 	slowLogErr := verify("slow log", requests.Replay(seen, "requests.csv"))
 	return errors.Join(countersErr, slowLogErr)
 }
