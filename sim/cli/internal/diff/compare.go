@@ -136,7 +136,7 @@ func read(w io.Writer, folder string) ([]storedResult, error) {
 			dirs = append(dirs, dir)
 		}
 	}
-	const why = "a later command found that the scenario was gone, or ended before it had repeated the run"
+	const why = "a later command found that the scenario was edited or gone, or ended before it had repeated the run"
 	switch {
 	case dirs == nil && outdated != nil:
 		return nil, fmt.Errorf("%s has only outdated results: %s; run the scenarios again", folder, why)
