@@ -44,6 +44,7 @@ func same(a, b Event) bool {
 	}
 	// Ignore Values. Detail has the same facts as text, except for a shared permit's ID, which no history file has.
 	a.Values = b.Values
+	a.Outcome = b.Outcome // The hash leaves it out too, and an old history lacks it.
 	return a == b
 }
 

@@ -37,6 +37,7 @@ func parsePlain(line []byte) (e Event, life int) {
 	e.Status = int(p.number(`,"status":`))
 	e.Sent = time.Duration(p.number(`,"sent":`))
 	e.Detail = p.text(`,"detail":"`)
+	e.Outcome = p.text(`,"outcome":"`)
 	return e, life
 }
 

@@ -80,13 +80,15 @@ func (row Row) Cell(of func(*result.Result) result.Searches, runs ...*result.Res
 func IsBlank(cell string) bool { return cell == "0" || cell == "0%" || cell == Absent }
 
 // ThrottledPercent formats the throttled percentage of the searches of some runs.
-func ThrottledPercent(runs ...result.Searches) string {
-	c := Of(runs...)
+func ThrottledPercent(runs ...result.Searches) string { return Metrics.Throttled.Percent(Of(runs...)) }
+
+// Percent formats the metric as a percentage of the searches sent. It returns [Absent] if there are none.
+func (m Metric) Percent(c Counts) string {
 	if Metrics.Sent.Of(c) == 0 {
 		return Absent
 	}
-	share := Metrics.Throttled.Share(c)
-	if share > 0.99 && share < 1 { // Rounding to 100% would wrongly suggest that every search was throttled.
+	share := m.Share(c)
+	if share > 0.99 && share < 1 { // Rounding to 100% would wrongly suggest that the metric has every search.
 		return ">99%"
 	}
 	return result.Percent(share)
