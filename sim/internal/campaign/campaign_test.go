@@ -214,7 +214,7 @@ func TestARunThatHangsPrintsItsGoroutines(t *testing.T) {
 		return results[0].Verdict == check.Passed && strings.Contains(results[1].Checks[0].Message, "campaign_test.do.func")
 	})
 	require.Equal(t, map[uint64]check.Verdict{2: check.Inconclusive}, nonPassingVerdicts(t, results))
-	require.Regexp(t, `(?s)^timeout after \w+; blocked on:\ngoroutine [^\n]*synctest bubble.*campaign_test.do.func`, results[1].Checks[0].Message)
+	require.Regexp(t, `(?s)^timeout after \w+: the run was blocked\nblocked on:\ngoroutine [^\n]*synctest bubble.*campaign_test.do.func`, results[1].Checks[0].Message)
 	stderr, err := os.ReadFile(filepath.Join(campaign.Folder(task.Out, results[1]), campaign.NoiseFile))
 	require.NoError(t, err)
 	require.Contains(t, string(stderr), "campaign_test.do(")

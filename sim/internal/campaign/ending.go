@@ -36,23 +36,32 @@ func (e *ending) tooSlow() bool {
 // inconclusive. Otherwise, a panic or a fatal error of the Go runtime is a failure, which is attributed to a node.
 // Any other cause is inconclusive.
 func (e *ending) check() check.Result {
-	c := check.Result{Name: ProcessCheck, Verdict: check.Inconclusive}
 	text := e.noise.String()
+	failed, hasExited := errors.AsType[*exec.ExitError](e.how)
 	switch why, dump := panicked(text); {
 	case e.timeout != nil:
-		c.Message = e.timeout.message(text)
+		summary, details := e.timeout.describe(text)
+		return processCheck(check.Inconclusive, summary, details)
 	case strings.Contains(why, "out of memory") || strings.Contains(why, "cannot allocate memory"):
-		c.Message = "the worker process ran out of memory: use fewer concurrent searches, shards or nodes"
+		return processCheck(check.Inconclusive, "the worker process ran out of memory: use fewer concurrent searches, shards or nodes", "")
 	case why != "":
-		c.Verdict, c.Message = check.Failed, "panic in a simulated node: "+why+"\n"+beginning(dump, shownLines)
-	default:
-		c.Message = fmt.Sprintf("the worker process exited: %v\n%s", e.how, beginning(errorIn(text), shownLines))
-		failed, ok := errors.AsType[*exec.ExitError](e.how)
-		if ok && failed.Sys().(syscall.WaitStatus).Signal() == syscall.SIGKILL {
-			c.Message = "the worker process was killed (out of memory?)"
-		}
+		return processCheck(check.Failed, "panic in a simulated node: "+why, beginning(dump, shownLines))
+	case hasExited && failed.Sys().(syscall.WaitStatus).Signal() == syscall.SIGKILL:
+		return processCheck(check.Inconclusive, "the worker process was killed (out of memory?)", "")
 	}
-	return c
+
+	if own, ok := errorIn(text); ok {
+		// The worker has said why it gave up. Its error begins with a sentence, and has any details on further lines.
+		summary, details, _ := strings.Cut(beginning(own, shownLines), "\n")
+		return processCheck(check.Inconclusive, summary, details)
+	}
+	return processCheck(check.Inconclusive, fmt.Sprintf("the worker process exited: %v", e.how), beginning(text, shownLines))
+}
+
+// processCheck returns the check of a process that ended without a result. summary is one sentence, which reports use
+// as the headline. details may be "".
+func processCheck(v check.Verdict, summary, details string) check.Result {
+	return check.Result{Name: ProcessCheck, Verdict: v, Summary: summary, Message: strings.TrimSpace(summary + "\n" + details)}
 }
 
 // refusal returns the worker's error message if it has rejected its file or arguments as invalid. Otherwise it
@@ -63,16 +72,17 @@ func (e *ending) refusal() string {
 	if why, _ := panicked(text); !ok || failed.ExitCode() != usageCode || e.timeout != nil || why != "" {
 		return ""
 	}
-	return strings.TrimSpace(errorIn(text))
+	own, _ := errorIn(text)
+	return strings.TrimSpace(own)
 }
 
 // errorIn shortens a worker's standard error for display: it drops the progress lines before the error,
-// which begins with the name of the binary.
-func errorIn(stderr string) string {
+// which begins with the name of the binary. If there is no such error, it returns all of stderr, and false.
+func errorIn(stderr string) (text string, ok bool) {
 	if _, own, ok := strings.Cut(stderr, "wlmsim: "); ok {
-		return own
+		return own, true
 	}
-	return stderr
+	return stderr, false
 }
 
 // usageCode is the exit code of the command for bad usage. A Go program that panics exits with the same code.

@@ -40,10 +40,10 @@ func (t *timeout) catchUp(simulatedSeconds float64) {
 	}
 }
 
-// message says how far the run got. If the run's clock was still advancing, the message suggests a longer timeout.
-// Otherwise it shows where the run was, with the stacks that [blocked] selects. dump has the stacks of all
-// goroutines.
-func (t *timeout) message(dump string) string {
+// describe says in one sentence how far the run got. If the run's clock was still advancing, that summary suggests a
+// longer timeout. Otherwise details shows where the run was, with the stacks that [blocked] selects. dump has the
+// stacks of all goroutines.
+func (t *timeout) describe(dump string) (summary, details string) {
 	text := fmt.Sprintf("timeout after %v", t.after)
 	at, end := scenario.Duration(t.reached.At), scenario.Duration(t.reached.PlannedEnd)
 	switch {
@@ -54,13 +54,13 @@ func (t *timeout) message(dump string) string {
 	}
 	switch {
 	case t.advancing && end > 0:
-		return fmt.Sprintf("%s: at this speed, --timeout %v would do", text, t.suggestion())
+		return fmt.Sprintf("%s: at this speed, --timeout %v would do", text, t.suggestion()), ""
 	case t.advancing:
-		return fmt.Sprintf("%s: try --timeout %v", text, t.suggestion())
+		return fmt.Sprintf("%s: try --timeout %v", text, t.suggestion()), ""
 	case busy.MatchString(dump):
-		return text + " while still computing: shorten the scenario or raise --timeout; stack:\n" + blocked(dump)
+		return text + " while still computing: shorten the scenario or raise --timeout", "stack:\n" + blocked(dump)
 	}
-	return text + "; blocked on:\n" + blocked(dump)
+	return text + ": the run was blocked", "blocked on:\n" + blocked(dump)
 }
 
 // suggestion returns twice the time that the run is estimated to need until its planned end, rounded up to

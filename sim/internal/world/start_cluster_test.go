@@ -55,10 +55,10 @@ func TestClusterThatIsTooSlowToFormSaysWhy(t *testing.T) {
 		t.Skip("slow")
 	}
 	for cluster, want := range map[string]string{
-		"managers: 3, data: 1, latency: 600ms": `likely cause: with a latency of up to 600ms, no leader lasts.*\nlower the cluster's latency to 150ms, set failure_detection: opensearch, or set managers: 1`,
-		"managers: 3, data: 1, loss: 0.9":      `likely cause: with a loss of 0.9, no leader lasts.*\nlower the cluster's loss to 0.1, or set managers: 1`,
+		"managers: 3, data: 1, latency: 600ms": `likely cause: with a latency of up to 600ms, no leader lasts.*\n.*\nlower the cluster's latency to 150ms, set failure_detection: opensearch, or set managers: 1`,
+		"managers: 3, data: 1, loss: 0.9":      `likely cause: with a loss of 0.9, no leader lasts.*\n.*\nlower the cluster's loss to 0.1, or set managers: 1`,
 		"nodes: 3, loss: 0.9":                  `lower the cluster's loss to 0.1, or set nodes: 1`,
-		"managers: 1, data: 1, latency: 2s":    `node d1 was not ready.*\nlikely cause: with a latency of up to 2s, nodes cannot join\nlower the cluster's latency to 1s`,
+		"managers: 1, data: 1, latency: 2s":    `the cluster did not start; likely cause: with a latency of up to 2s, nodes cannot join\nnode d1 was not ready.*\nlower the cluster's latency to 1s`,
 	} {
 		f, err := scenario.Parse("test.yaml", []byte("cluster: {failure_detection: fast, "+cluster+"}\nsteps: [{at: 1s, search: a}]"))
 		require.NoError(t, err)

@@ -80,6 +80,9 @@ func (e *Entry) identity() identity {
 		return identity{bug: e.Bug, provoked: isProvoked(&e.Check, e.Bug)}
 	}
 	c := &e.Check
+	if c.Name == ProcessCheck { // Leave out its summary, which can say how far the run got.
+		return identity{verdict: c.Verdict, name: c.Name, symptom: c.Symptom}
+	}
 	return identity{verdict: c.Verdict, line: c.Line, name: c.Name, summary: c.Summary, symptom: c.Symptom}
 }
 
