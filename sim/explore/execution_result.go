@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"slices"
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/check"
@@ -53,6 +54,12 @@ type executionResult struct {
 	// trace holds the events of the setup, at step 0, and of all steps. It is filled only if the execution was asked to
 	// keep them for the report.
 	trace []event
+}
+
+// violatesExpectation reports whether the expectation of a step has failed. The file's own expectations are not
+// among an execution's checks, since they are judged by outcome.
+func (x *executionResult) violatesExpectation() bool {
+	return slices.ContainsFunc(x.failed, func(c check.Result) bool { return c.Verdict == check.Failed && c.Kind != "" })
 }
 
 // event is a history event together with the number of the thread that caused it. In the events

@@ -80,7 +80,7 @@ func findings(r *result.Result) (lines []string) {
 	e := r.Exploration
 	lines = append(lines, fmt.Sprint(r.Verdict, e.Orders, e.Searches, r.Warnings, r.Notes))
 	for _, o := range e.Outcomes {
-		lines = append(lines, fmt.Sprint(o.Observed, o.Schedules, o.Preemptions, o.Forbidden, o.Required))
+		lines = append(lines, fmt.Sprint(o.Observed, o.Schedules, o.Preemptions, o.Forbidden, o.Required, o.Violating))
 	}
 	for _, c := range r.Checks {
 		lines = append(lines, fmt.Sprint(c.Name, c.Line, c.Verdict))
