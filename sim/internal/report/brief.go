@@ -98,4 +98,5 @@ func (p *printer) failureLine(r *result.Result) {
 		separator = "\n" + strings.Repeat(" ", checkIndent)
 	}
 	fmt.Fprintln(p, line+separator+repeat)
+	p.replayCaveat(r)
 }

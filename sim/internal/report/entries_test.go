@@ -98,7 +98,7 @@ func TestSummaryCountsFaultsWithoutEffect(t *testing.T) {
 		require.Equal(t, 1, strings.Count(text, "d1 was down"), text)
 		require.Equal(t, 1, strings.Count(text, "d2 was down"), text)
 		require.Equal(t, 1, strings.Count(text, "this fault never took effect"))
-		require.Contains(t, text, "steps.3: this fault never took effect; add seeds, or narrow the range")
+		require.Contains(t, text, "steps.3: this fault never took effect\n")
 		require.Contains(t, text, "; 12 with a fault that had no effect; 1 fault never took effect;")
 	}
 }
@@ -191,7 +191,7 @@ func TestExpectationGetsEntryIfNoSeedCheckedIt(t *testing.T) {
 	addCheck(runs[0], "expect once", check.NotChecked)
 	addCheck(runs[1], "expect once", check.Passed)
 	text := textOfRuns(t, runs, report.Options{})
-	require.Contains(t, text, `no seed checked "expect never"; add seeds, or narrow the range`)
+	require.Contains(t, text, `no seed checked "expect never"`)
 	require.NotContains(t, text, `no seed checked "expect once"`)
 	require.Contains(t, text, "0 of 1 in 0s..10s", "a run that checked nothing has tried nothing")
 }

@@ -262,9 +262,9 @@ func (p *printer) outcomeRows(r *result.Result, withShortest bool) [][]string {
 }
 
 // remarksOn returns an outcome's cell in the "remarks" column. It says whether the file requires or forbids the
-// outcome, and which known bugs the outcome's shortest schedule reproduces. A result does not record whether the
-// outcome's other schedules have those bugs too. The table of steps marks the bugs of the schedule that it shows,
-// so those are not repeated here.
+// outcome, whether the outcome violates the expectation of a step, and which known bugs the outcome's shortest
+// schedule reproduces. A result does not record whether the outcome's other schedules have those bugs too. The table
+// of steps marks the bugs of the schedule that it shows, so those are not repeated here.
 func (p *printer) remarksOn(o *result.Outcome, r *result.Result) string {
 	var remarks, invariants []string
 	switch {
@@ -272,6 +272,9 @@ func (p *printer) remarksOn(o *result.Outcome, r *result.Result) string {
 		remarks = append(remarks, p.coloured("forbidden"))
 	case o.Required:
 		remarks = append(remarks, "required")
+	}
+	if o.Violating > 0 {
+		remarks = append(remarks, ViolationOf(o))
 	}
 	for _, c := range r.Checks {
 		if c.Verdict == check.ExpectedFailure && c.KnownBugs.Items() != nil && c.Schedule == o.Schedule {

@@ -4,9 +4,11 @@ import (
 	"bufio"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/internal/report/ciformat"
+	"github.com/wlmsim/wlmsim/sim/internal/report/replaycmd"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -50,6 +52,7 @@ func checkAnnotations(results []*result.Result) []string {
 	seen := map[problem]bool{}
 	var distinct, repeated []string
 	for _, r := range worstFirst(results) {
+		repeat := strings.TrimSpace("repeat: " + r.Repeat + "\n" + replaycmd.Caveat(r))
 		for _, c := range r.Checks {
 			level := levels[c.Verdict]
 			if level == "" {
@@ -57,7 +60,7 @@ func checkAnnotations(results []*result.Result) []string {
 			}
 			annotation := fmt.Sprintf("::%s file=%s,line=%d,title=%s::%s", level,
 				ciformat.File(r.File), max(1, c.Line), ciformat.Property(c.Name),
-				ciformat.Message(checkText(&c)+"\nrepeat: "+r.Repeat))
+				ciformat.Message(checkText(&c)+"\n"+repeat))
 			if p := (problem{r.File, c.Name, c.Symptom, c.Line, c.Verdict}); seen[p] {
 				repeated = append(repeated, annotation)
 			} else {

@@ -20,17 +20,14 @@ const maxExplanations = 8
 // causesOf429s writes each distinct cause of 429s: when they came, and who held the permits or threads. The causes
 // are in order of time. If there are too many, those with the fewest 429s are summed up in one line.
 func (p *printer) causesOf429s(r *result.Result) {
-	shown := explanationsOf(r)
+	shown := Explanations(r)
 	var omitted []result.Explanation
 	if !p.Verbose && len(shown) > maxExplanations {
 		shown, omitted = shown[:maxExplanations], shown[maxExplanations:]
 	}
 	slices.SortStableFunc(shown, func(a, b result.Explanation) int { return cmp.Compare(firstTimeOf(a), firstTimeOf(b)) })
 
-	// The causes count the 429 of every attempt, but the table of loads counts only each search's last attempt. So
-	// the causes can add up to more than the table shows, which a footnote then explains.
-	seen := countsOfLoads(r)
-	exceedsTable := count429s(explanationsOf(r)...) > outcome.Metrics.Status429.Of(seen)-seen.Causes().ResourceLimit
+	seen, exceedsTable := countsOfLoads(r), ExplainsUnseen429s(r)
 	// Count searches or attempts, and never "requests". A multi-search is a single request that gets 200, even if
 	// its items get 429.
 	noun := "search"
@@ -55,6 +52,13 @@ func (p *printer) causesOf429s(r *result.Result) {
 	if exceedsTable {
 		p.explain(aboutAttempts)
 	}
+}
+
+// ExplainsUnseen429s reports whether a run's [Explanations] add up to more 429s than its table of loads shows. They
+// count the 429 of every attempt, but the table counts only each search's last attempt.
+func ExplainsUnseen429s(r *result.Result) bool {
+	seen := countsOfLoads(r)
+	return count429s(Explanations(r)...) > outcome.Metrics.Status429.Of(seen)-seen.Causes().ResourceLimit
 }
 
 // countsOfLoads sums the searches of a run's loads. It leaves out the searches that steps sent, because no
@@ -92,9 +96,9 @@ func causeText(e result.Explanation, noun string) string {
 	return strings.Join(lead, " ") + ": " + e.Description
 }
 
-// explanationsOf returns a copy of a run's explanations, the most 429s first. The result of an earlier release has
+// Explanations returns a copy of a run's explanations, the most 429s first. The result of an earlier release has
 // no such list, so its explanations are built from the full buckets of each period.
-func explanationsOf(r *result.Result) (all []result.Explanation) {
+func Explanations(r *result.Result) (all []result.Explanation) {
 	if r.Timeline != nil && r.Timeline.Explanations != nil {
 		return slices.Clone(r.Timeline.Explanations)
 	}

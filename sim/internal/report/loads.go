@@ -48,6 +48,9 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 	for _, name := range loadNames(runs[0]) {
 		all := searchesOf(name, runs)
 		met := metTexts(name, runs)
+		if len(met) > maxMet {
+			met = append(met[:maxMet-1], fmt.Sprintf("and %d more", len(met)-maxMet+1))
+		}
 		if brief && len(met) > 1 {
 			met[0] += ", ..."
 		}
@@ -92,13 +95,21 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 	}
 }
 
-// searchesOfSteps writes a note if the file's steps have sent searches. The headline counts those searches but the
-// table of loads does not, so the numbers would seem to disagree.
+// searchesOfSteps writes the [NoteOnSteps], if there is one.
 func (p *printer) searchesOfSteps(r *result.Result) {
-	if n := r.Searches.Sent - outcome.Metrics.Sent.Of(countsOfLoads(r)); n > 0 {
-		note := "(The run's total includes " + english.Count(n, "search") + " that the file's steps sent. The tables count only the loads' searches.)"
-		fmt.Fprintf(p, "  %s\n", columns.Indent(note, "  ", cmp.Or(p.Width, lineWidth)))
+	if note := NoteOnSteps(r); note != "" {
+		fmt.Fprintf(p, "  %s\n", columns.Indent("("+note+")", "  ", cmp.Or(p.Width, lineWidth)))
 	}
+}
+
+// NoteOnSteps returns a note for the table of loads if the file's steps have sent searches, or else "". The headline
+// counts those searches but the table does not, so the numbers would seem to disagree.
+func NoteOnSteps(r *result.Result) string {
+	n := r.Searches.Sent - outcome.Metrics.Sent.Of(countsOfLoads(r))
+	if n <= 0 || len(r.Loads) == 0 {
+		return ""
+	}
+	return "The run's total includes " + english.Count(n, "search") + " that the file's steps sent. The tables count only the loads' searches."
 }
 
 func hasUnappliedLimit(r *result.Result) bool {
@@ -136,7 +147,7 @@ func searchesByLoad(runs []*result.Result) (rows [][]result.Searches) {
 func hasOneExplainedCause(r *result.Result) bool {
 	counts := countsOfLoads(r)
 	all, c := outcome.Metrics.Status429.Of(counts), counts.Causes()
-	explained := count429s(explanationsOf(r)...) >= all+counts.Retried429
+	explained := count429s(Explanations(r)...) >= all+counts.Retried429
 	return explained && slices.Contains([]int{c.NodeLimit, c.SharedLimit, c.OwnerUnavailable, c.FullPool}, all)
 }
 
@@ -144,19 +155,34 @@ func hasOneExplainedCause(r *result.Result) bool {
 // no cause is known, as in results from wlmsim 0.3.0 and earlier. The line for the 429s is also left out if
 // explained is set; see [hasOneExplainedCause].
 func causeLines(load string, runs []result.Searches, explained bool) (lines []string) {
-	counts := outcome.Of(runs...)
-	if !explained && counts.Causes() != (result.Causes{}) {
-		line := fmt.Sprintf("429s of load %q, by cause: %s", load, counts.ListCauses())
-		// List the retried 429s separately, because a cause is recorded only for the last attempt of a search.
-		if counts.Retried429 > 0 {
-			line += fmt.Sprintf(", and %d that led to a backoff", counts.Retried429)
-		}
-		lines = append(lines, line)
+	if causes := list429s(outcome.Of(runs...)); !explained && causes != "" {
+		lines = append(lines, fmt.Sprintf("429s of load %q, by cause: %s", load, causes))
 	}
-	if causes := counts.ListErrors(); causes != "" {
-		lines = append(lines, fmt.Sprintf("errors of load %q, by cause: %s%s", load, causes, slowestError(runs)))
+	if causes := listErrors(runs...); causes != "" {
+		lines = append(lines, fmt.Sprintf("errors of load %q, by cause: %s", load, causes))
 	}
 	return lines
+}
+
+// list429s returns a text such as "16 node limit, and 35 that led to a backoff", or "" if no 429 has a known cause.
+// It lists the retried 429s separately, because a cause is recorded only for the last attempt of a search.
+func list429s(counts outcome.Counts) string {
+	switch {
+	case counts.Causes() == result.Causes{}:
+		return ""
+	case counts.Retried429 > 0:
+		return fmt.Sprintf("%s, and %d that led to a backoff", counts.ListCauses(), counts.Retried429)
+	}
+	return counts.ListCauses()
+}
+
+// listErrors returns a text such as "3 no response; the slowest took 2 s", or "" if no error has a known cause.
+func listErrors(runs ...result.Searches) string {
+	causes := outcome.Of(runs...).ListErrors()
+	if causes == "" {
+		return ""
+	}
+	return causes + slowestError(runs)
 }
 
 // slowestError says how long the slowest error took, or returns "" if that was under a second. The columns of
@@ -257,8 +283,6 @@ func metTexts(load string, runs []*result.Result) (texts []string) {
 
 	if texts == nil { // No node reported a search of this load, so its group is unknown.
 		return []string{absent}
-	} else if len(texts) > maxMet {
-		texts = append(texts[:maxMet-1], fmt.Sprintf("and %d more", len(texts)-maxMet+1))
 	}
 	return texts
 }

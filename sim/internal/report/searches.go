@@ -30,27 +30,38 @@ func columnsFor(rows ...[]result.Searches) (all searchColumns) {
 	m := &outcome.Metrics
 	searches := slices.Concat(rows...)
 	total := outcome.Of(searches...)
-	partsOfServed := []outcome.Metric{m.Partial, m.TimedOut}
-	for _, metric := range outcome.AllColumns() {
-		unused := metric.Of(total) == 0 && !metric.In([]outcome.Metric{m.Sent, m.Served})
-		if unused || metric.In(partsOfServed) {
-			continue
-		}
+	for _, metric := range shownMetrics(total, m.Sent, m.Served) {
 		all = append(all, countColumn(metric))
-		if metric.Name == m.Served.Name {
-			for _, part := range total.NonZero(partsOfServed) {
-				part.Label = ofWhich + part.Label
-				all = append(all, countColumn(part))
-			}
-		}
 		if metric.Name == m.Throttled.Name {
 			all = append(all, searchColumn{"%", outcome.ThrottledPercent})
 		}
 	}
 	for _, l := range outcome.TableLatencies(searches) {
-		all = append(all, searchColumn{l.Name, func(runs ...result.Searches) string { return l.Range(runs, latencyText) }})
+		all = append(all, latencyColumn(l))
 	}
 	return all
+}
+
+// shownMetrics returns the counts that a view of some searches shows, in order: those in always, and the others unless
+// they are 0. The counts that repeat some of the served searches follow "served", and their labels say so.
+func shownMetrics(total outcome.Counts, always ...outcome.Metric) (shown []outcome.Metric) {
+	m := &outcome.Metrics
+	for _, metric := range outcome.AllColumns() {
+		if !metric.In(partsOfServed()) {
+			shown = append(shown, metric)
+		}
+		if metric.Name == m.Served.Name {
+			for _, part := range partsOfServed() {
+				part.Label = ofWhich + part.Label
+				shown = append(shown, part)
+			}
+		}
+	}
+	return slices.DeleteFunc(shown, func(metric outcome.Metric) bool { return metric.Of(total) == 0 && !metric.In(always) })
+}
+
+func partsOfServed() []outcome.Metric {
+	return []outcome.Metric{outcome.Metrics.Partial, outcome.Metrics.TimedOut}
 }
 
 // columnsThatFit is like [columnsFor], but narrows a table that is too wide. leads has the first cell of each row.
@@ -86,6 +97,10 @@ func countColumn(m outcome.Metric) searchColumn {
 	return searchColumn{m.Label, func(runs ...result.Searches) string {
 		return strconv.Itoa(m.Of(outcome.Of(runs...)))
 	}}
+}
+
+func latencyColumn(l outcome.Latency) searchColumn {
+	return searchColumn{l.Name, func(runs ...result.Searches) string { return l.Range(runs, latencyText) }}
 }
 
 func (all searchColumns) headings() (row []string) {

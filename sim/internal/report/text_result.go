@@ -8,6 +8,7 @@ import (
 	"github.com/wlmsim/wlmsim/internal/columns"
 	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/report/replaycmd"
 	"github.com/wlmsim/wlmsim/sim/internal/report/triage"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -78,6 +79,14 @@ func (p *printer) details(r *result.Result, tables, full bool) {
 // repeat writes the command that repeats a result. It is not wrapped, so that it can be copied.
 func (p *printer) repeat(r *result.Result) {
 	fmt.Fprintf(p, "  %-12s %s\n", "repeat", clean(r.Repeat))
+	p.replayCaveat(r)
+}
+
+// replayCaveat writes why the command that repeats a result may give another verdict, if there is a reason.
+func (p *printer) replayCaveat(r *result.Result) {
+	if caveat := replaycmd.Caveat(r); caveat != "" {
+		p.below("(" + caveat + ")")
+	}
 }
 
 // undecided writes how many expectations and invariants were not checked because the run or exploration ended

@@ -68,14 +68,28 @@ type timelineRow struct {
 	searches result.Searches
 }
 
-// timeline writes a table of how searches ended in each period of a run. It writes nothing if nothing
-// changed during the run, because the only period would repeat the table of loads.
-func (p *printer) timeline(r *result.Result) {
+// hasTimelineTable reports whether anything changed during a run with loads. Otherwise its only period would repeat the
+// table of loads.
+func hasTimelineTable(r *result.Result) bool {
 	periods := shownPeriods(r)
-	if len(periods) == 0 || len(periods) == 1 && len(r.Timeline.Changes) == 0 {
+	return len(periods) > 1 || (len(periods) == 1 && len(r.Timeline.Changes) > 0)
+}
+
+// describeIdle returns the remark for a period in which no search was sent.
+func describeIdle(period *result.Period) string {
+	if period.InFlight > 0 {
+		return fmt.Sprintf("no new searches, %s still in flight", english.Count(period.InFlight, "search"))
+	}
+	return noSearches
+}
+
+// timeline writes a table of how searches ended in each period of a run, if the run has one.
+func (p *printer) timeline(r *result.Result) {
+	if !hasTimelineTable(r) {
 		return
 	}
 
+	periods := shownPeriods(r)
 	p.timelineTable(r, periods)
 	if r.Verdict == check.Passed && !p.Verbose {
 		p.explain(aboutRunHelp)
@@ -175,10 +189,8 @@ func timelineCells(periods []result.Period, rows []timelineRow, shown searchColu
 			cells = append(cells, slices.Concat([]string{"", "", row.load}, shown.cells(row.searches)))
 		case row.searches.Sent > 0:
 			cells = append(cells, append(lead, shown.cells(row.searches)...))
-		case period.InFlight > 0:
-			cells = append(cells, []string{lead[0], fmt.Sprintf("%s (no new searches, %s still in flight)", lead[1], english.Count(period.InFlight, "search")), ""})
 		default:
-			cells = append(cells, []string{lead[0], lead[1] + " (" + noSearches + ")", ""})
+			cells = append(cells, []string{lead[0], lead[1] + " (" + describeIdle(period) + ")", ""})
 		}
 	}
 	if !slices.ContainsFunc(rows, func(row timelineRow) bool { return row.load != "" }) {

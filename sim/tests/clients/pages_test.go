@@ -163,6 +163,7 @@ func TestThePages(t *testing.T) {
 	_, err := exec.LookPath("chromium")
 	require.NoError(t, err, "the pages are tested in Chromium: apt-get install chromium")
 	wlmsim := deterministicProgram(t)
+	t.Run("agreement", func(t *testing.T) { testAgreement(t, wlmsim) })
 	t.Run("headlines", func(t *testing.T) { testHeadlines(t, wlmsim) })
 	t.Run("kinds", func(t *testing.T) { testKinds(t, wlmsim) })
 	t.Run("timeline", func(t *testing.T) { testTimeline(t, wlmsim) })

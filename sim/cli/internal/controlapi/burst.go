@@ -56,6 +56,12 @@ type BurstResult struct {
 	Injected string `json:"injected,omitempty"`
 }
 
+// burstResponse is a [BurstResult] with the text that the live page shows for it.
+type burstResponse struct {
+	BurstResult
+	Counts string `json:"counts"` // as wlmsim ctl burst prints them
+}
+
 // sendBurst sends a burst, and waits until all its searches have ended. It calls progress with the counts so far:
 // once at the start, and again after each search except the last.
 func (s *server) sendBurst(r *http.Request, b Burst, progress func(any)) (any, error) {
@@ -129,7 +135,7 @@ func (s *server) sendBurst(r *http.Request, b Burst, progress func(any)) (any, e
 	default:
 		result.Warning = whyUnlimited("burst", principalOf(b.User, b.Role), group, s.Switches)
 	}
-	return result, nil
+	return burstResponse{result, result.Searches.String()}, nil
 }
 
 // groupOfBurst returns the group in which the searches of the burst with this ID ran. It looks in the nodes'

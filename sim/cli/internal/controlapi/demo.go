@@ -22,27 +22,22 @@ type demo struct {
 	// turn holds a value while a request runs or releases a demonstration. Only that request may use changes.
 	turn    chan struct{}
 	changes demoChanges
+	report  demoReports
 }
 
-// demoResult is the response to a demonstration that has succeeded. Its node is still held.
+// demoResult is what a demonstration that has succeeded has found. Its node is still held.
 type demoResult struct {
-	Node  string      `json:"node"`
-	Group string      `json:"group"`
-	Burst BurstResult `json:"burst"`
-	// OnDefault is the number of the burst's 429s that the node has counted for the default group.
-	OnDefault uint64 `json:"on_default"`
-	// Commands has the name and the body of each command with which a user could do the same.
-	Commands [][2]any `json:"commands"`
+	node  string
+	burst BurstResult
+	// onDefault is the number of the burst's 429s that the node has counted for the default group.
+	onDefault uint64
+	commands  [][2]any // see [demoReport.Commands]
 }
 
-// releaseResult is the response to a release. It is empty unless the demonstration had throttled searches, and its
-// node could be asked for its count.
-type releaseResult struct {
-	Node      string `json:"node,omitzero"`
-	Group     string `json:"group,omitzero"`
-	Throttled uint64 `json:"throttled,omitzero"` // the 429s of the burst
-	// Counted is the group's total_throttled on the node, between the end of the lag and the group's deletion.
-	Counted *uint64 `json:"total_throttled,omitzero"`
+// demoResponse is the response to a demonstration or a release. What these have found is in the status instead, where
+// all tabs see it.
+type demoResponse struct {
+	Note string `json:"note,omitempty"` // set if the request has changed nothing
 }
 
 const (
@@ -80,16 +75,20 @@ func (d *demo) show(r *http.Request, asFirstLimit bool) (any, error) {
 	if err := d.changes.undo(r); err != nil {
 		return nil, err
 	}
-	result := &demoResult{Group: demoGroup}
+	d.report.publish(demoReport{Before: "A demonstration is running…"})
+	result := &demoResult{}
 	err := d.prepare(r, asFirstLimit, result)
 	if err == nil {
 		err = d.searchInLag(r, result)
 	}
 	if err != nil {
-		return nil, errors.Join(err, d.changes.undo(r))
+		err = errors.Join(err, d.changes.undo(r))
+		d.report.publish(demoReport{})
+		return nil, err
 	}
 	d.changes.shown = result
-	return result, nil
+	d.report.publish(reportOf(result, asFirstLimit, d.changes.holdID))
+	return demoResponse{}, nil
 }
 
 // prepare checks that the cluster allows the demonstration, and gives it an earlier limit if it needs one.
@@ -109,7 +108,7 @@ func (d *demo) prepare(r *http.Request, asFirstLimit bool, result *demoResult) e
 		return nil
 	}
 	limit := Limit{Group: earlierGroup, NodeLimit: new(int64(1))}
-	result.Commands = append(result.Commands, [2]any{"limit", limit})
+	result.commands = append(result.commands, [2]any{"limit", limit})
 	return d.changes.create(r, limit).wait()
 }
 
@@ -123,8 +122,8 @@ func (d *demo) searchInLag(r *http.Request, result *demoResult) error {
 	hold := control.Request{Node: node, Step: probe.ApplierPublished}
 	limit := Limit{Group: demoGroup, NodeLimit: new(int64(1))}
 	burst := Burst{Node: node, Group: demoGroup, User: "alice", Searches: 3, Takes: scenario.Duration(2 * time.Second)}
-	result.Node = node
-	result.Commands = append(result.Commands, [2]any{"hold", hold}, [2]any{"limit", limit}, [2]any{"burst", burst})
+	result.node = node
+	result.commands = append(result.commands, [2]any{"hold", hold}, [2]any{"limit", limit}, [2]any{"burst", burst})
 
 	if err := d.changes.hold(r.Context(), hold); err != nil {
 		return err
@@ -147,22 +146,22 @@ func (d *demo) searchInLag(r *http.Request, result *demoResult) error {
 	if err != nil {
 		return err
 	}
-	result.Burst = response.(BurstResult)
+	result.burst = response.(burstResponse).BurstResult
 	responds := func(s *control.Status) bool { return s.Node(node).State != control.Unresponsive }
 	after, _ := awaitStatus(r.Context(), d.api.Controller, responds)
 	switch group := demoGroupOn(after, node); {
 	case r.Context().Err() != nil:
 		return r.Context().Err()
-	case result.Burst.Injected != "":
+	case result.burst.Injected != "":
 		return errInjected
-	case result.Burst.Failed+result.Burst.Rejected > 0:
-		return errors.New("a search has failed: " + result.Burst.Failure)
+	case result.burst.Failed+result.burst.Rejected > 0:
+		return errors.New("a search has failed: " + result.burst.Failure)
 	case group == nil || group.Throttled != nil:
 		return errors.New("the lag ended before the searches did")
 	}
 	from, to := before.Node(node).DefaultThrottled, after.Node(node).DefaultThrottled
 	if from != nil && to != nil && *to > *from {
-		result.OnDefault = *to - *from
+		result.onDefault = *to - *from
 	}
 	return nil
 }
@@ -170,18 +169,26 @@ func (d *demo) searchInLag(r *http.Request, result *demoResult) error {
 // release ends the demonstration, if there is one. Before it deletes the group, it reads what the node has counted
 // for that group.
 func (d *demo) release(r *http.Request) (any, error) {
+	if d.changes.isEmpty(r.Context()) {
+		return demoResponse{Note: "There was nothing to release."}, nil
+	}
 	if err := d.changes.endHold(r); err != nil {
 		return nil, err
 	}
-	var result releaseResult
-	if shown := d.changes.shown; shown != nil && shown.Burst.Throttled > 0 {
+
+	text := "Released."
+	if shown := d.changes.shown; shown != nil && shown.burst.Throttled > 0 {
 		status, _ := awaitStatus(r.Context(), d.api.Controller, func(s *control.Status) bool {
-			group := demoGroupOn(s, shown.Node)
+			group := demoGroupOn(s, shown.node)
 			return group == nil || group.Throttled != nil
 		})
-		if group := demoGroupOn(status, shown.Node); group != nil && group.Throttled != nil {
-			result = releaseResult{Node: shown.Node, Group: shown.Group, Throttled: shown.Burst.Throttled, Counted: group.Throttled}
+		if group := demoGroupOn(status, shown.node); group != nil && group.Throttled != nil {
+			text += describeCount(shown, *group.Throttled)
 		}
 	}
-	return result, d.changes.undo(r)
+	if err := d.changes.undo(r); err != nil {
+		return nil, err
+	}
+	d.report.publish(demoReport{Before: text + describeMisplaced(d.api.Controller.Status(detached(r).Context()))})
+	return demoResponse{}, nil
 }

@@ -50,14 +50,7 @@ func (c *creation) wait() error {
 	}
 }
 
-func (c *creation) hasFailed() bool {
-	select {
-	case <-c.done:
-		return c.err != nil
-	default:
-		return false
-	}
-}
+func (c *creation) hasFailed() bool { return isClosed(c.done) && c.err != nil }
 
 // detached returns a copy of r that does not end when its client disconnects.
 func detached(r *http.Request) *http.Request { return r.Clone(context.WithoutCancel(r.Context())) }
@@ -118,6 +111,11 @@ func (d *demoChanges) endHold(r *http.Request) error {
 	return err
 }
 
+// isEmpty reports whether there is nothing to undo, not even a group from an earlier start of up.
+func (d *demoChanges) isEmpty(ctx context.Context) bool {
+	return d.holdID == "" && d.creations == nil && d.api.Controller.Status(context.WithoutCancel(ctx)).DemoGroups() == nil
+}
+
 // undo ends the hold and deletes the groups, even if the client of r has disconnected. After an error, another call
 // deletes what is left.
 func (d *demoChanges) undo(r *http.Request) error {
@@ -139,7 +137,7 @@ func (d *demoChanges) deleteGroups(r *http.Request) error {
 			return err
 		}
 	}
-	if d.creations == nil && d.api.Controller.Status(r.Context()).DemoGroups() == nil {
+	if d.isEmpty(r.Context()) {
 		return nil
 	}
 

@@ -31,7 +31,7 @@ func (d *demo) obstacle(s *control.Status, asFirstLimit bool) error {
 		return control.ErrFaultsDisabled
 	case asFirstLimit && limited != nil:
 		return fmt.Errorf("only a cluster's first limit is late, and this cluster has a limit for %s. "+
-			"To see a late limit, start a cluster without limits: wlmsim up --allow-faults, with no --data-dir or --scenario",
+			"To see a late limit, first set each limit to 0, or start a cluster without limits: wlmsim up --allow-faults, with no --data-dir or --scenario",
 			english.List(limited, maxNamedGroups))
 	case slices.ContainsFunc(s.Faults, isUsers) || slices.ContainsFunc(s.Nodes, isHeld):
 		// The demonstration's update would run into the fault, and could leave the user's held node in a lag.

@@ -64,10 +64,11 @@ func (s *server) sendLoad(r *http.Request, l Load, progress func(any)) (any, err
 
 	// Send the searches from a goroutine that never writes to the caller, so that the load ends on time even if the
 	// caller stops reading.
-	done := make(chan struct{})
+	done, finish := make(chan struct{}), s.loads.add(run, r.Context().Done())
 	go func() {
 		defer close(done)
 		defer end()
+		defer finish()
 		refresh := func() { run.watch.refresh(r.Context(), s.Controller) }
 		stopRefreshing := periodic.Every(refreshInterval, refresh)
 		run.sendAll(r.Context())

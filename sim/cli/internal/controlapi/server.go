@@ -61,6 +61,7 @@ type server struct {
 	// pendingLimits maps a group's name to the *control.Group that its latest "limit" command will produce,
 	// until that command returns.
 	pendingLimits sync.Map
+	loads         loadList
 }
 
 // statusResponse is the response to a request for the status.
@@ -68,7 +69,14 @@ type statusResponse struct {
 	*control.Status
 	// Instance differs for each server, so that an open page notices that wlmsim up has been started again. The
 	// cluster's ID would not do, because a restart on a data directory keeps that ID, but resets all counts.
-	Instance string `json:"instance"`
+	Instance string     `json:"instance"`
+	Page     pageStatus `json:"page"`
+}
+
+// historyResponse is the response to a request for the history.
+type historyResponse struct {
+	control.History
+	Page pageHistory `json:"page"`
 }
 
 // New returns an HTTP server for the control API and the web page. The caller starts and closes it.
@@ -78,10 +86,12 @@ func New(c Config) *http.Server {
 	instance := rand.Text()
 	api := http.NewServeMux()
 	api.HandleFunc("GET "+apiPath+"status", func(w http.ResponseWriter, r *http.Request) {
-		writeJSON(w, http.StatusOK, statusResponse{c.Controller.Status(r.Context()), instance})
+		status, forPage := s.statusForPage(r.Context(), d)
+		writeJSON(w, http.StatusOK, statusResponse{status, instance, forPage})
 	})
 	api.HandleFunc("GET "+apiPath+"history", func(w http.ResponseWriter, _ *http.Request) {
-		writeJSON(w, http.StatusOK, c.Controller.History())
+		history := c.Controller.History()
+		writeJSON(w, http.StatusOK, historyResponse{history, newPageHistory(history)})
 	})
 	api.Handle("POST "+apiPath+"limit", withJSON(s.changeLimit))
 	api.Handle("POST "+apiPath+"burst", withProgress(s.sendBurst))
@@ -98,7 +108,7 @@ func New(c Config) *http.Server {
 	}))
 	routes := http.NewServeMux()
 	routes.Handle(apiPath, sameOriginOnly(api))
-	routes.Handle("GET "+PagePath, page.Live(c.Curl, control.Searches.Counts))
+	routes.Handle("GET "+PagePath, page.Live(c.Curl))
 	routes.Handle("GET /{$}", http.RedirectHandler(PagePath, http.StatusFound))
 	return &http.Server{
 		Handler:           drainbody.Handler(knownHostOnly(rest.RequireLogin(c.REST, routes)), rest.MaxBody),

@@ -279,7 +279,8 @@ func (p *pair) differences() (rows [][]string) {
 	if !migrated {
 		compare(add, counters(p.a), counters(p.b))
 	}
-	compare(add, outcomes(p.a), outcomes(p.b))
+	bothKnowViolations := !report.LacksViolations(p.a.Result) && !report.LacksViolations(p.b.Result)
+	compare(add, outcomes(p.a, bothKnowViolations), outcomes(p.b, bothKnowViolations))
 	return rows
 }
 
@@ -326,8 +327,9 @@ func drawn(r storedResult) map[string]string {
 	return all
 }
 
-// outcomes returns how many schedules lead to each outcome of an exploration.
-func outcomes(r storedResult) map[string]string {
+// outcomes returns how many schedules lead to each outcome of an exploration. withViolations also marks the
+// outcomes that violate the expectation of a step.
+func outcomes(r storedResult, withViolations bool) map[string]string {
 	all := map[string]string{}
 	if r.Exploration == nil {
 		return all
@@ -336,6 +338,9 @@ func outcomes(r storedResult) map[string]string {
 		all[o.Observed.String()] = english.Count(o.Schedules, "schedule")
 		if o.Forbidden {
 			all[o.Observed.String()] += ", forbidden"
+		}
+		if withViolations && o.Violating > 0 {
+			all[o.Observed.String()] += ", " + report.ViolationOf(&o)
 		}
 	}
 	return all

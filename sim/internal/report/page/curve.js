@@ -29,8 +29,12 @@
  * @property {boolean} [stacked] it is drawn on top of the series before it
  */
 
-/** The metrics that say how searches ended, from the bottom of a stack to its top, and their colors. */
-const outcomeColors = {served_in_full: '--work', only_timed_out: '--timed-out', partial: '--partial', throttled: '--throttled', rejected: '--rejected', gave_up: '--soft', status_other: '--fault'};
+/** The color of each layer of outcomes, by the name of its metric. @type {Record<string, string>} */
+const outcomeColors = {
+  served_in_full: '--work', only_timed_out: '--timed-out', partial: '--partial', gave_up: '--soft', status_other: '--fault',
+  throttled: '--throttled', node_limit: '--throttled', shared_limit: '--shared', owner_unavailable: '--owner',
+  rejected: '--rejected', resource_limit: '--resource', full_pool: '--rejected',
+};
 
 /** The letters of faults stand above the plot, where they cover no data, on this many lines of this many pixels. */
 const letterLines = 2, letterSize = 12;

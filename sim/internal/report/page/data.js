@@ -1,6 +1,7 @@
 'use strict';
-// What the page knows: the results as `wlmsim run --format json` writes them, with the fields
-// of derived.go, the timelines of some of them, and small tools that all views use.
+// What the page knows: the results as `wlmsim run --format json` writes them, but with the views
+// of derived.go in place of their counts, and the timelines of some of them. This file also has small
+// tools that all views use.
 
 const about = JSON.parse(document.getElementById('about').textContent); // what the scripts know besides the results
 let results = [];
@@ -22,12 +23,12 @@ const timelineOf = async number => JSON.parse(await unpack('history-' + number))
 const marks = {failed: '✕', inconclusive: '?', passed: '✓', 'expected failure': '!', 'not checked': '–'};
 const verdict = v => h('span', {class: 'verdict' + (v === 'failed' ? ' fault' : '')}, `${marks[v]} ${v}`);
 
-// command shows a command line with a button that copies it.
-function command(text) {
+// command shows a command line with a button that copies it. caveat says why the command may give another verdict.
+function command(text, caveat) {
   const words = text.match(/--\S+ ('.*?'|\S+)|\S+/g).map(word => [h('span', {}, word), ' ']);
   const copy = h('button', {onclick: async () => { await navigator.clipboard.writeText(text); copy.textContent = 'Copied'; }}, 'Copy');
   copy.hidden = !navigator.clipboard;                        // a page from plain http may not copy; a click selects all
-  return [h('pre', {}, words), copy];
+  return [h('pre', {}, words), copy, ...caveat ? [h('p', {class: 'soft caveat'}, caveat)] : []];
 }
 
 // ---- The address is the only state: #run=2&outcome=1&step=9 ---------------------------------------

@@ -65,6 +65,9 @@ const number = n => n.toLocaleString('en-GB');
 /** @type {(n: number, noun: string) => string} */
 const many = (n, noun) => `${number(n)} ${noun}${n === 1 ? '' : 's'}`;
 
+/** @param {string} text */
+const capitalized = text => text[0].toUpperCase() + text.slice(1);
+
 /** @param {number} [ms] */
 function time(ms) {
   if (ms === undefined) return '–';

@@ -2,10 +2,12 @@ package page
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/report/replaycmd"
 	"github.com/wlmsim/wlmsim/sim/internal/report/triage"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -27,14 +29,21 @@ type entry struct {
 	Variant string        `json:"variant"`
 	Verdict check.Verdict `json:"verdict"`
 	Title   string        `json:"title"`
-	Message string        `json:"message"`
-	Bugs    []string      `json:"bugs,omitempty"` // the known bugs of the same runs
-	Line    int           `json:"line"`
-	Runs    int           `json:"runs"`
-	Of      int           `json:"of"`
-	Links   []link        `json:"links,omitempty"`
-	Repeat  string        `json:"repeat"`
-	Keys    []*drawnKey   `json:"keys,omitempty"`
+	// Distinction follows Title. It has whatever tells the entry from the others with the same title, or is "".
+	Distinction string   `json:"distinction,omitempty"`
+	Message     string   `json:"message"`
+	Bugs        []string `json:"bugs,omitempty"` // the known bugs of the same runs
+	Line        int      `json:"line"`
+	Runs        int      `json:"runs"`
+	Of          int      `json:"of"`
+	Links       []link   `json:"links,omitempty"`
+	Repeat      string   `json:"repeat"`
+	// ReplayCaveat says why Repeat may give another verdict; see [replaycmd.Caveat].
+	ReplayCaveat string      `json:"replay_caveat,omitempty"`
+	Keys         []*drawnKey `json:"keys,omitempty"`
+
+	// facts has everything in which two entries can differ, each in words, such as "line 4".
+	facts []string
 }
 
 // link leads to one run of an entry.
@@ -78,6 +87,7 @@ func entriesOf(results []*result.Result, places map[*result.Result]int) (all []e
 		}
 	}
 	slices.SortStableFunc(all, func(a, b entry) int { return triage.CompareVerdicts(a.Verdict, b.Verdict) })
+	addDistinctions(all)
 	dropExcessStrips(all)
 	return all
 }
@@ -88,8 +98,15 @@ func newEntry(e *triage.Entry, runs []*result.Result, places map[*result.Result]
 		Variant: variantName(first), Verdict: e.Check.Verdict, Title: cmp.Or(e.Check.Summary, e.Check.Name+e.Label()),
 		Message: e.Message(), Line: e.Check.Line, Runs: len(e.Runs), Of: triage.Counted(runs), Repeat: first.Repeat,
 	}
+	shown.ReplayCaveat = replaycmd.Caveat(first)
+	shown.facts = slices.Concat([]string{first.File, "profile " + first.Profile}, first.Compared, []string{e.Check.Name, e.Check.Symptom})
+	if e.Check.Line > 0 {
+		shown.facts = append(shown.facts, fmt.Sprintf("line %d", e.Check.Line))
+	}
 	if e.Bug != "" {
 		shown.Title, shown.Message = e.BugSentence(), ""
+	} else if e.Check.Name == triage.ProcessCheck { // The summary of the first run may not fit the others.
+		shown.Title = "the run did not finish" + e.Label()
 	}
 	for _, bug := range e.Bugs {
 		shown.Bugs = append(shown.Bugs, bug.BugSentence())
@@ -104,6 +121,23 @@ func newEntry(e *triage.Entry, runs []*result.Result, places map[*result.Result]
 		shown.Keys = append(shown.Keys, &drawnKey{Name: k.Name, Text: k.Describe(), Strip: stripOf(k)})
 	}
 	return shown
+}
+
+// addDistinctions gives each entry those of its facts that another entry with the same title lacks. An entry that
+// has passed has no facts, since its heading names its variant.
+func addDistinctions(all []entry) {
+	type titledFact struct{ title, fact string }
+	withTitle, withFact := map[string]int{}, map[titledFact]int{}
+	for _, e := range all {
+		withTitle[e.Title]++
+		for _, fact := range e.facts {
+			withFact[titledFact{e.Title, fact}]++
+		}
+	}
+	for i, e := range all {
+		isUseless := func(fact string) bool { return fact == "" || withFact[titledFact{e.Title, fact}] >= withTitle[e.Title] }
+		all[i].Distinction = strings.Join(slices.DeleteFunc(e.facts, isUseless), ", ")
+	}
 }
 
 func variantName(r *result.Result) string {

@@ -9,6 +9,7 @@
  * @property {string} variant
  * @property {string} verdict
  * @property {string} title
+ * @property {string} [distinction]
  * @property {string} message
  * @property {string[]} [bugs]
  * @property {number} line
@@ -16,6 +17,7 @@
  * @property {number} of
  * @property {{seed: string, place: number}[]} [links]
  * @property {string} repeat
+ * @property {string} [replay_caveat]
  * @property {DrawnKey[]} [keys]
  */
 
@@ -103,12 +105,13 @@ function entrySection(entry, position) {
     return lazyDetails(attributes, [`What ${many(entry.of, 'run')} of `, code(variant), ' have tried'],
       () => [keys.map(keyFigure), stripLegend(keys, 'a run that passed')]);
   }
-  const summary = [verdict(entry.verdict), ` in ${number(entry.runs)} of ${many(entry.of, 'run')}: `, h('b', {}, entry.title)];
+  const summary = [verdict(entry.verdict), ` in ${number(entry.runs)} of ${many(entry.of, 'run')}: `, h('b', {}, entry.title),
+    entry.distinction && [' (', code(entry.distinction), ')']];
   return lazyDetails(attributes, summary, () => [
     h('p', {class: 'soft'}, code(variant), line > 0 && `, line ${line}`, '; ', seedLinks(entry)),
     message && h('p', {class: 'message'}, message),
     bugs.map(bug => h('p', {}, bug)),
     entryKeys(keys),
-    command(entry.repeat),
+    command(entry.repeat, entry.replay_caveat),
   ]);
 }

@@ -6,17 +6,11 @@ const openCauses = 2;
 
 /**
  * Lists the distinct causes of 429s, and folds all but the largest. It returns nothing if there are none.
- * @param {Run} r
+ * @param {Run} run
  */
-function fullBuckets(r) {
-  // The result of an earlier release has explanations only by period.
-  /** @type {Explanation[]} */
-  const explanations = r.timeline?.explanations
-    ?? shownPeriods(r).flatMap(({from, to, full_buckets = []}) => full_buckets.map(b => ({...b, from, to})));
+function fullBuckets({explanations = [], has_unseen_429s: hasUnseen}) {
   if (!explanations.length) return [];
   const bySize = explanations.toSorted((a, b) => count429s(b) - count429s(a)), smaller = bySize.slice(openCauses);
-  const loads = Object.values(r.loads), seen = metric('status_429', loads) - metric('resource_limit', loads);
-  const hasUnseen = sum429s(explanations) > seen;
   const tables = h('div', {id: 'holders'}, causeTable(bySize.slice(0, openCauses)),
     smaller.length > 0 && h('details', {}, h('summary', {}, `${many(smaller.length, 'more cause')}, with ${number(sum429s(smaller))} of the 429s`), causeTable(smaller)));
   return [h('h2', {}, 'Causes of 429s'), tables,

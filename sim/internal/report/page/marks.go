@@ -6,14 +6,15 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// maxSingleMarks is the number of changes up to which each occurrence has a letter of its own. run_charts.js folds
-// its list of marks after that many.
+// maxSingleMarks is the number of changes up to which each occurrence has a letter of its own. The list of marks is
+// folded after that many.
 const maxSingleMarks = 8
 
 // mark is a fault or a configuration change that has a letter in a run's charts, and an entry in the list beside
 // them. The mark of a repeated change lasts from its first occurrence to its last.
 type mark struct {
 	result.Change
+	When string `json:"when"` // such as "from 1 s to 2.5 s"; set by [axisOf]
 	// Bands has the occurrences of a repeated change, which the charts shade. It is nil for a single occurrence.
 	Bands []band `json:"bands,omitempty"`
 }

@@ -13,7 +13,6 @@ import (
 	"slices"
 
 	"github.com/wlmsim/wlmsim/sim/check"
-	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 	"github.com/wlmsim/wlmsim/sim/internal/report"
 	"github.com/wlmsim/wlmsim/sim/internal/report/triage"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -35,7 +34,7 @@ func Write(w io.Writer, results []*result.Result, openHistory func(*result.Resul
 	page.Write(embedded("page.html"))
 	writePlainVerdicts(&page, results)
 	fmt.Fprintf(&page, "<style>%s%s</style>\n", embedded("uplot/uPlot.min.css"), embedded("style.css"))
-	scripts := []string{"uplot/uPlot.iife.min.js", "elements.js", "metrics.js", "curve.js", "data.js", "profiles.js", "list.js", "lanes.js", "panel.js", "race.js", "loads.js", "latency.js", "holders.js", "steps.js", "drawn.js", "entries.js", "permits.js", "run_charts.js", "run_steps.js", "run.js", "size.js", "page.js"}
+	scripts := []string{"uplot/uPlot.iife.min.js", "elements.js", "searches.js", "curve.js", "data.js", "profiles.js", "list.js", "lanes.js", "panel.js", "race.js", "loads.js", "latency.js", "holders.js", "steps.js", "drawn.js", "entries.js", "permits.js", "run_charts.js", "run_steps.js", "run.js", "size.js", "page.js"}
 	room := maxBytes - page.Len()
 	for _, name := range scripts {
 		room -= len(embedded(name)) + 100
@@ -116,8 +115,6 @@ func aboutJSON(results, listed []*result.Result, places map[*result.Result]int) 
 		"results": len(results), "not_passed": notPassed, "overview": heads,
 		"only_stopped": placesOf(listed, triage.IsOnlyStopped),
 		"entries":      shownEntries, "omitted_entries": len(allEntries) - len(shownEntries),
-		"metrics":    metricsFor(func(s result.Searches) outcome.Counts { return outcome.Of(s) }),
-		"throttling": newThrottlingTables(),
 	})
 }
 
@@ -188,7 +185,7 @@ func byImportance(results []*result.Result) (important, others []*result.Result)
 type packedResults struct{ results, derived []byte }
 
 func packResults(listed []*result.Result) (texts packedResults, err error) {
-	texts.results, err = packed(func(w io.Writer) error { return report.JSON(w, listed) })
+	texts.results, err = packed(func(w io.Writer) error { return report.JSON(w, withoutViewed(listed)) })
 	if err != nil {
 		return packedResults{}, err
 	}

@@ -6,6 +6,18 @@ const aboutPeaks = 'The blue area is the most permits that were held at once in 
 const aboutUncounted = 'A red area has the shared permits of running searches that no owner counts any longer, because the owner went down or reclaimed them. '
   + 'Only the blue area counts toward the dashed limit, so the two together can exceed it.';
 
+/** @typedef {{bins: number, bin: (ns: number) => number, draw: Timeline}} Clock */
+
+/**
+ * Returns the intervals in which the charts draw the permits, which are those of the attempts.
+ * @param {Attempts} attempts
+ * @param {Timeline} axis
+ * @returns {Clock}
+ */
+const clockOf = ({interval, bins}, axis) => ({
+  bins, bin: ns => within(Math.floor(seconds(ns) / interval), 0, bins - 1), draw: {...axis, xs: Array.from({length: bins}, (_, i) => i * interval)},
+});
+
 /**
  * Returns the most permits that a bucket held in each bin.
  * @param {BucketPoint[]} points

@@ -4,13 +4,13 @@
 async function showRun(main, r, number) {
   const stored = await timelineOf(number), timeline = stored?.rows && stored;
   const curves = h('div'), story = h('div'), filters = h('div', {class: 'filters'});
-  const steps = h('details', {id: 'step-by-step', open: !loadsOf(r).length || !timeline}, h('summary', {}, h('h2', {}, 'Step by step')), filters, story);
-  main.replaceChildren(...runSummary(r, timeline), h('section', {}, loadTable(r), remoteTable(r)), ...timelineTable(r),
-    curves, steps, h('h2', {}, 'Replay this run'), ...command(r.repeat));
+  const steps = h('details', {id: 'step-by-step', open: !r.run.load_table || !timeline}, h('summary', {}, h('h2', {}, 'Step by step')), filters, story);
+  main.replaceChildren(...runSummary(r, timeline), h('section', {}, loadTable(r.run), remoteTable(r)), ...timelineTable(r.run),
+    curves, steps, h('h2', {}, 'Replay this run'), ...command(r.repeat, r.replay_caveat));
   if (!timeline) {
     story.append(h('p', {}, whyNoRows(r, stored)));
     filters.remove();
-    drawCurves(curves, r, undefined, {});
+    drawCurves(curves, r.run, undefined, {});
     return () => {};
   }
   const choices = {
@@ -32,7 +32,7 @@ async function showRun(main, r, number) {
     const key = selects.map(([name]) => at[name]).join('\n');
     if (key !== drawn) {
       drawn = key;
-      drawCurves(curves, r, timeline, at);
+      drawCurves(curves, r.run, timeline, at);
     }
     from.value = +drawSteps(story, timeline, at).toFixed(4);
   };
@@ -53,15 +53,15 @@ function whyNoRows(r, stored) {
  * Returns the top of a run's page, down to its notes. Above the chart of a failed run, every part has a
  * bounded height, so that the chart is on the first screen. A run with too few searches for a chart has
  * its steps there.
- * @param {Run} r
+ * @param {{run: Run}} r
  * @param {RunTimeline | undefined} timeline
  */
 function runSummary(r, timeline) {
   const failed = r.checks.filter(c => c.verdict === 'failed'), head = h('div', {}, heading(r));
-  const charts = overviewCharts(r, timeline, failed), overview = h('div', {id: 'overview'}, charts, changeList(r, timeline));
-  const numbers = h('div', {}, runNumbers(r)), warned = warnings(r);
+  const charts = overviewCharts(r, timeline), overview = h('div', {id: 'overview'}, charts, changeList((timeline ?? r.run).axis));
+  const numbers = h('div', {}, r.run.totals && totalsBlock(r.run.totals)), warned = warnings(r);
   if (!failed.length) {
-    return [head, ...warned, ...drawnTable(r), ...stepRows(r), numbers, overview, ...fullBuckets(r), h('section', {}, checks(r.checks), notes(r))];
+    return [head, ...warned, ...drawnTable(r), ...stepRows(r), numbers, overview, ...fullBuckets(r.run), h('section', {}, checks(r.checks), notes(r))];
   }
 
   const failures = failedChecks(failed, warned);
@@ -71,8 +71,8 @@ function runSummary(r, timeline) {
     shown.querySelectorAll('td > div').forEach(box => limitLines(box, linesEach));
   }
   const details = charts.length
-    ? [overview, numbers, ...warned, ...fullBuckets(r), ...drawnTable(r), ...stepRows(r)]
-    : [...warned, ...drawnTable(r), ...stepRows(r), numbers, overview, ...fullBuckets(r)];
+    ? [overview, numbers, ...warned, ...fullBuckets(r.run), ...drawnTable(r), ...stepRows(r)]
+    : [...warned, ...drawnTable(r), ...stepRows(r), numbers, overview, ...fullBuckets(r.run)];
   return [head, failures, ...details, h('section', {}, checks(r.checks.filter(c => c.verdict !== 'failed'), 'Other checks'), notes(r))];
 }
 

@@ -1,9 +1,11 @@
 package page
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
@@ -20,19 +22,25 @@ type sizeFigures struct {
 	Further []string   `json:"further"` // the headings of the columns that are shown only as text
 	Lines   []sizeLine `json:"lines"`   // one for each [result.Line]
 	Titles  []string   `json:"titles"`  // the headings of the columns of values; there is at least one
+	// ThrottledAxis is for the chart of the first name's throttled searches, and P95Axis for that of all names' p95.
+	ThrottledAxis sizeAxis           `json:"throttled_axis"`
+	P95Axis       sizeAxis           `json:"p95_axis"`
+	Concurrency   []concurrencyChart `json:"concurrency,omitempty"`
 	sizeChoice
 }
 
 type sizeLine struct {
-	Name       string     `json:"name"`   // such as "node_limit 4" or "no limit"
-	Values     []string   `json:"values"` // one cell for each title
-	Throttled  percentage `json:"throttled"`
-	Dots       []float64  `json:"dots"`    // the throttled share of each run
-	P95        []p95Span  `json:"p95"`     // one for each name
-	Further    []string   `json:"further"` // the cells of the columns that are shown only as text
-	Busy       string     `json:"busy"`
+	Values    []string   `json:"values"` // one cell for each title
+	Throttled percentage `json:"throttled"`
+	Misses    bool       `json:"misses,omitempty"` // true if Throttled is a reason why the line misses the goals
+	Dots      []float64  `json:"dots"`             // the throttled share of each run
+	P95       []p95Span  `json:"p95"`              // one for each name
+	Further   []string   `json:"further"`          // the cells of the columns that are shown only as text
+	Busy      string     `json:"busy"`
+	// Users has the most throttled users and then the median user, under the heading AboutUsers. It is nil if no user
+	// is throttled.
 	Users      []sizeUser `json:"users,omitempty"`
-	MedianUser percentage `json:"median_user"`
+	AboutUsers string     `json:"about_users"`
 }
 
 // percentage has a fraction in two forms: a number from 0 to 1 for a chart, and a text such as "12%".
@@ -52,7 +60,7 @@ type p95Span struct {
 
 type sizeUser struct {
 	Name string `json:"name"`
-	Sent int    `json:"sent"`
+	Sent string `json:"sent"`
 	percentage
 }
 
@@ -90,15 +98,29 @@ func newSizeFigures(s *result.Sizing) *sizeFigures {
 
 	for i, l := range s.Lines {
 		line := &f.Lines[i]
-		line.Name, line.Values = describeLine(l, f.Titles)
-		line.Busy, line.MedianUser = result.Percent(l.Busy), percentageOf(l.Median)
-		for _, u := range l.Users[:min(maxSizeUsers, len(l.Users))] {
-			if u.Refused > 0 {
-				line.Users = append(line.Users, sizeUser{u.Name, u.Sent, percentageOf(u.Share(u.Refused))})
-			}
+		var name string
+		name, line.Values = describeLine(l, f.Titles)
+		line.Busy = result.Percent(l.Busy)
+		line.addUsers(name, l)
+	}
+	f.addAxes(s)
+	f.Concurrency = concurrencyCharts(s)
+	return f
+}
+
+// addUsers lists the users that a line throttles most. name describes the line, as in "node_limit 4" or "no limit".
+func (line *sizeLine) addUsers(name string, l result.Line) {
+	for _, u := range l.Users[:min(maxSizeUsers, len(l.Users))] {
+		if u.Refused > 0 {
+			line.Users = append(line.Users, sizeUser{u.Name, english.Thousands(u.Sent), percentageOf(u.Share(u.Refused))})
 		}
 	}
-	return f
+	if line.Users == nil {
+		line.AboutUsers = "With " + name + ", no user is throttled"
+		return
+	}
+	line.AboutUsers = fmt.Sprintf("With %s, %s is throttled most: %s of their searches", name, line.Users[0].Name, line.Users[0].Text)
+	line.Users = append(line.Users, sizeUser{Name: "median user", percentage: percentageOf(l.Median)})
 }
 
 // titlesOf returns a column heading for each path that is varied, such as "node_limit". If two paths end in the same

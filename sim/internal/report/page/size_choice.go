@@ -44,10 +44,11 @@ func recommendedLine(s *result.Sizing) int {
 
 // remarkOnBest says for which case the best line is the answer, if some values are recommended.
 func remarkOnBest(s *result.Sizing) string {
+	isUncertain := s.Kind != "" && s.Kind != "single"
 	switch {
-	case s.Kind != "" && s.Kind != "single":
+	case isUncertain && s.FromLog:
 		return "(as logged)"
-	case s.Range != nil:
+	case isUncertain || s.Range != nil:
 		return "(as assumed)"
 	}
 	return "✓"

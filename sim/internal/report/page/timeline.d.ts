@@ -16,8 +16,8 @@ interface RunRow {
 }
 
 interface RunClient {
-  node: string, user?: string, group?: string, series?: string, from: number, status?: number, cause?: string,
-  latency_ms?: number, acquired?: number, released?: number, buckets?: number[],
+  node: string, user?: string, group?: string, series?: string, from: number, layer?: number, bin?: number,
+  acquired?: number, released?: number, buckets?: number[],
 }
 
 interface RunMessage {
@@ -30,11 +30,19 @@ type BucketPoint = [at: number, value: number];
 interface RunBucket { title: string, shared?: boolean, throttled: number, held: BucketPoint[], limit: BucketPoint[], with_uncounted?: BucketPoint[] }
 
 /** A fault or an update, as marks.go describes it. Its times are in seconds. */
-interface Change { from: number, to: number, description: string, pending_until?: number, bands?: { from: number, to: number }[] }
+interface Change { from: number, to: number, description: string, when: string, bands?: { from: number, to: number }[] }
+
+/** The JSON of axis.go. */
+interface Axis { end: number, marks?: Change[], unfolded: number, omission?: string }
+
+interface Attempts {
+  interval: number, bins: number, layers: { name: string, label: string }[],
+  latencies: Record<string, [bin: number, median: number, p95: number][]>, caveat?: string,
+}
 
 interface RunTimeline {
-  events: number, dropped?: number, end: number,
-  clients: RunClient[], rows: RunRow[], messages: RunMessage[], buckets: RunBucket[], faults?: Change[],
+  events: number, dropped?: number, end: number, axis: Axis, attempts: Attempts,
+  clients: RunClient[], rows: RunRow[], messages: RunMessage[], buckets: RunBucket[],
 }
 
 /** The parts of the address that a run's page reads. */

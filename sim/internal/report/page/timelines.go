@@ -35,10 +35,11 @@ const mostPacked = 30
 // runTimeline is the JSON of a run's timeline.
 type runTimeline struct {
 	*timeline.Run
-	// Faults replaces the field of that name in Run, which has the faults of a result without a [result.Timeline].
-	Faults  []mark `json:"faults,omitempty"`
-	Events  int    `json:"events"`
-	Dropped uint64 `json:"dropped,omitempty"`
+	// Axis replaces that of the result, which lacks the end and the faults if the result has no [result.Timeline].
+	Axis     *axis              `json:"axis,omitempty"`
+	Attempts *timeline.Attempts `json:"attempts,omitempty"`
+	Events   int                `json:"events"`
+	Dropped  uint64             `json:"dropped,omitempty"`
 	// Error says why the history cannot be read. One damaged file must not cost the whole report.
 	Error string `json:"error,omitempty"`
 }
@@ -67,7 +68,8 @@ func packedTimeline(r *result.Result, open func(*result.Result) (fs.File, error)
 		return packedJSON(runTimeline{Error: err.Error()})
 	}
 	run := timeline.OfRun(r, events)
-	return packedJSON(runTimeline{Run: run, Faults: marksOf(run.Faults, true), Events: header.Events, Dropped: header.Dropped})
+	axis := axisOf(r, run)
+	return packedJSON(runTimeline{Run: run, Axis: axis, Attempts: run.BinAttempts(r, axis.End), Events: header.Events, Dropped: header.Dropped})
 }
 
 func packedJSON(value any) ([]byte, error) {

@@ -59,9 +59,9 @@ test('under the submitted profile, the 429s land on the default group', async ()
 test('two clicks show both windows of the registration lag', async () => {
   await shows('h1', '3 of 3 nodes up');
   await click('Show a late limit');
-  await shows('#findings', /wlmsim-demo on m\d: 3 served, 0 throttled\. The limit is not enforced/);
+  await shows('#findings', /wlmsim-demo on m\d: 3 served, 0 throttled, 0 errors\. The limit is not enforced/);
   await click('Show uncounted 429s');
-  await shows('#findings', /wlmsim-demo on m\d: 1 served, 2 throttled\. Throttled before its counters exist/);
+  await shows('#findings', /wlmsim-demo on m\d: 1 served, 2 throttled \(429: over the node limit\), 0 errors\. Throttled before its counters exist/);
   await shows('#groups tr', /wlmsim-demo1.*no counters on m\d/);
   const [, published, notified] = (await page.innerText('#node-row .lag')).match(/registration lag: published v(\d+), notified v(\d+)/) ?? [];
   assert.equal(+published, +notified + 1);
@@ -357,7 +357,7 @@ test('the charts follow a cluster that was restarted without its scenario', asyn
   await other.locator('#rates h3', { hasText: 'victim: searches per second' }).waitFor();
   await other.route('**/_wlmsim/ctl/history', async (route) => {
     const history = await (await route.fetch()).json();
-    for (const sample of history.samples) delete sample.loads;
+    history.page.has_loads = false;
     await route.fulfill({ json: history });
   });
   hasScenario = false;
@@ -467,7 +467,7 @@ test('a load runs beside the fault form, and ends with its button or its page', 
 
   // The charts return to the nodes' counts, which include bursts.
   await stop.click();
-  await other.locator('#load output', { hasText: /^Stopped\. [1-9]\d* served/ }).waitFor();
+  await other.locator('#load output', { hasText: /^Stopped\. ctl-1: [1-9]\d* served/ }).waitFor();
   await noLoadRuns();
   await other.locator('#rates h3', { hasText: 'no group: attempts per second' }).waitFor();
 
@@ -480,9 +480,4 @@ test('a load runs beside the fault form, and ends with its button or its page', 
 test('there were no errors and no outside requests', () => {
   assert.deepEqual(errors, []);
   assert.deepEqual(requests.slice(1).filter((url) => !url.startsWith(`${origin}/`)), []);
-});
-
-test('a partial search is counted once', async () => {
-  const text = await page.evaluate('searchesText({served: 0, partial: 1, throttled: 2})');
-  assert.equal(text, '0 served in full, 1 partial, 2 throttled');
 });

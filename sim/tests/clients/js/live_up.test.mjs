@@ -106,9 +106,10 @@ async function press(page, name) {
   return page.locator('#findings p').last().innerText();
 }
 
-const late = /^wlmsim-demo on m\d: 3 served, 0 throttled\. The limit is not enforced/;
-const uncounted = /^wlmsim-demo on m\d: 1 served, 2 throttled\. Throttled before its counters exist/;
+const late = /^wlmsim-demo on m\d: 3 served, 0 throttled, 0 errors\. The limit is not enforced/;
+const uncounted = /^wlmsim-demo on m\d: 1 served, 2 throttled \(429: over the node limit\), 0 errors\. Throttled before its counters exist/;
 const stillZero = /^Released\. After the lag, m\d had a total_throttled of 0 for wlmsim-demo\. The 2 searches that it throttled/;
+const nothingToRelease = /^There was nothing to release\.$/;
 const limits = { timeout: 300_000 };
 
 // live.test.mjs has three nodes with fast failure detection.
@@ -139,7 +140,7 @@ test('a demonstration that is refused or fails changes nothing', limits, async (
     const before = await cluster.contents();
     assert.match(await press(page, name), reason);
     assert.deepEqual(await cluster.contents(), before);
-    assert.match(await press(page, 'Release'), /^Released\.$/);
+    assert.match(await press(page, 'Release'), nothingToRelease);
     assert.deepEqual(await cluster.contents(), before);
   };
 
@@ -152,7 +153,7 @@ test('a demonstration that is refused or fails changes nothing', limits, async (
   await cluster.rest('DELETE', '/_wlm/workload_group/wlmsim-demo');
 
   await cluster.ctl('limit', { group: 'demo', node_limit: 2 });
-  await changesNothing('Show a late limit', /has a limit for group "demo"\. To see a late limit, start a cluster without limits/);
+  await changesNothing('Show a late limit', /has a limit for group "demo"\. To see a late limit, first set each limit to 0, or start a cluster without limits/);
 
   await cluster.ctl('hold', { node: 'm1', step: 'applier.published' });
   await changesNothing('Show uncounted 429s', /needs a cluster without faults/);
@@ -200,7 +201,8 @@ test('a reload during a demonstration does not get in the way of its release', l
   await button(page, 'Show uncounted 429s').click();
   await shows(page, '#faults', 'hold m1');
   await page.reload();
-  assert.match(await press(page, 'Release'), /^Released/);
+  // The reload undoes the demonstration, unless that has already finished.
+  assert.match(await press(page, 'Release'), /^Released|^There was nothing to release/);
   assert.deepEqual(await cluster.contents(), []);
 });
 
@@ -224,7 +226,7 @@ test('after a restart, nothing is left of a demonstration, and no result looks c
 
   // The user's hold has the ID that the demonstration's had.
   await second.ctl('hold', { node: 'm1', step: 'applier.published' });
-  assert.match(await press(page, 'Release'), /^Released\.$/);
+  assert.match(await press(page, 'Release'), nothingToRelease);
   assert.deepEqual(await second.contents(), ['first: 2 per node', 'hold m1 at applier.published']);
 });
 
@@ -321,5 +323,90 @@ test('a form does only what the user has asked for', limits, async (t) => {
     await shows(page, '#load output', /^Stopped/);
     await page.press('#load [name=rate]', 'Enter');
     await shows(page, '#load output', /^✕ no running node has a group named "a"/);
+  });
+});
+
+test('every tab shows what wlmsim up reports', limits, async (t) => {
+  const cluster = await up(t, '--nodes', '1'), page = await open(t, cluster.ui), other = await openTab(page.context(), cluster.ui);
+
+  await t.test('Release says if there was nothing to release', async () => {
+    assert.match(await press(page, 'Release'), nothingToRelease);
+  });
+
+  await t.test('names that differ only in spaces are one group, or look different', async () => {
+    for (const name of ['shop', 'shop ']) {
+      await page.fill('#limit [name=group]', name);
+      await page.fill('#limit [name=node_limit]', String(name.length));
+      await button(page, 'Set limit').click();
+      await shows(page, '#groups tr', `shop${name.length} per node`);
+    }
+    assert.deepEqual(await cluster.contents(), ['shop: 5 per node']);
+
+    await cluster.ctl('limit', { group: 'shop ', node_limit: 1 });
+    await shows(page, '#groups tr', /^"shop "1 per node/);
+    assert.deepEqual(await page.locator('#load-group option').allTextContents(), ['shop', '"shop "', '(use rules)']);
+  });
+
+  await t.test('the advice on a late limit works, and the demonstration ends in both tabs', async () => {
+    assert.match(await press(page, 'Show a late limit'), /first set each limit to 0/);
+    for (const name of ['shop', 'shop ']) {
+      await page.fill('#limit [name=group]', name);
+      await page.fill('#limit [name=node_limit]', '0');
+      await button(page, 'Set limit').click();
+      await shows(page, '#limit output', 'done');
+    }
+    assert.match(await press(page, 'Show a late limit'), late);
+    await shows(other, '#findings', late);
+    await button(other, 'Heal').click();
+    await shows(page, '#findings', /errors\. The lag has ended/);
+    assert.match(await press(other, 'Release'), /^Released\.$/);
+    await shows(page, '#findings', /^Released\.$/);
+  });
+
+  await t.test('a stopped load has the totals that its node has counted, with its last searches', async () => {
+    await cluster.ctl('limit', { group: 'shop', node_limit: 1, by: 'group' });
+    await page.selectOption('#load-group', 'shop');
+    await page.fill('#load [name=rate]', '100/s');
+    for (const name of ['ctl-1', 'ctl-2']) {
+      const [before] = (await cluster.status()).nodes;
+      // The hold keeps one search in flight until the load has been stopped.
+      await cluster.ctl('hold', { node: 'm1', step: 'wlm.acquired' });
+      await button(page, 'Start load').click();
+      await shows(other, '#load output', new RegExp(`^Running\\. ${name}: 0 served, [1-9].* in flight`));
+      await button(page, 'Stop load').click();
+      await shows(page, '#load output', new RegExp(`^Stop\\w+\\. ${name}`));
+      await cluster.ctl('heal');
+
+      for (const tab of [page, other]) await shows(tab, '#load output', new RegExp(`^Stopped\\. ${name}`));
+      const [after] = (await cluster.status()).nodes;
+      for (const tab of [page, other]) {
+        const text = await tab.innerText('#load output');
+        assert.match(text, new RegExp(`: ${after.served - before.served} served, ${after.throttled - before.throttled} throttled`));
+        assert.doesNotMatch(text, /in flight/);
+      }
+    }
+    assert.deepEqual(await other.locator('#loads code').allTextContents(), ['ctl-1', 'ctl-2']);
+  });
+
+  await t.test('a load ends when its tab closes', async () => {
+    const third = await openTab(page.context(), cluster.ui);
+    await button(third, 'Start load').click();
+    await shows(other, '#load output', /^Running\. ctl-3/);
+    await third.close();
+    await shows(other, '#load output', /^Stopped\. ctl-3/);
+  });
+
+  await t.test('every form says that wlmsim up is gone', async () => {
+    await button(other, 'Start load').click();
+    await shows(page, '#load output', /^Running\. ctl-4/);
+    await cluster.end('SIGKILL');
+    const gone = /^✕ wlmsim up did not respond/;
+    await shows(other, '#load output', gone);
+    await shows(page, '#load output', /^Last seen before wlmsim up stopped responding\. ctl-4/);
+    for (const [name, form] of [['Set limit', 'limit'], ['Start load', 'load'], ['Run', 'fault'], ['Send burst', 'burst']]) {
+      await button(page, name).click();
+      await shows(page, `#${form} output`, gone);
+    }
+    assert.match(await press(page, 'Release'), gone);
   });
 });

@@ -78,7 +78,7 @@ test('a campaign shows each entry once, with a dot for each run', async (t) => {
     '✕ failed in 10 of 20 runs: expect long == 200',
     '– not checked in 20 of 20 runs: steps.gc',
   ]);
-  assert.match(await page.locator('.entry').last().innerText(), /never took effect; add seeds, or narrow the range/);
+  assert.match(await page.locator('.entry').last().innerText(), /never took effect\n.*\n.*move the step.*\notherwise add seeds, or narrow the range/);
   const entry = page.locator('.entry').nth(1);
   assert.deepEqual(await entry.locator('.drawn-key code').allInnerTexts(), ['steps.boom.at']);
   assert.equal(await entry.locator('.strip .in-entry i').count(), 10);
@@ -233,14 +233,14 @@ test('a run with loads has no columns of zeros, and folds its steps and the buck
 
 test('a cause from a release without the times of 429s is dated by its period', async (t) => {
   const page = await open(t, 'hang');
-  const old = `fullBuckets({loads: {}, timeline: {explanations: [{from: 8, to: 30, throttled: 7, description: 'full'}]}})[1].textContent`;
+  const old = `fullBuckets({explanations: [{from: 8, to: 30, throttled: 7, description: 'full'}]})[1].textContent`;
   assert.match(await page.evaluate(old), /^Period.*8 to 30 s7full$/);
 });
 
 test('a cause that recurs says so', async (t) => {
   const page = await open(t, 'hang');
   const cause = `{from: 0, to: 30, first: 1, last: 20, throttled: 7, after: 'd1 paused', intermittent: true, description: 'full'}`;
-  const text = await page.evaluate(`fullBuckets({loads: {}, timeline: {explanations: [${cause}]}})[1].textContent`);
+  const text = await page.evaluate(`fullBuckets({explanations: [${cause}]})[1].textContent`);
   assert.match(String(text), /1 to 20 s7On and off, starting after d1 paused: full$/);
 });
 
@@ -316,30 +316,9 @@ const latencyLegend = async (page) => {
 
 test('an outcome whose schedule did not replay has its command instead of steps', async (t) => {
   const page = await open(t, 'cluster');
-  await redraw(page, 'delete r.exploration.outcomes[0].steps');
+  await redraw(page, `$('history-1').remove()`);
   await page.keyboard.press('ArrowRight');
-  assert.match(await page.innerText('#order'), /^The result does not include the steps.*--schedule '/s);
-});
-
-test('an exploration without the expressions of its columns, as from the first release, shows their names', async (t) => {
-  const page = await open(t, 'cluster');
-  await redraw(page, 'delete r.exploration.observes');
-  assert.deepEqual((await page.locator('#outcomes th').allInnerTexts()).slice(1, 5), ['second', 'group', 'default', 'uncounted']);
-});
-
-test('a latency is drawn only if the served searches of its load can show it', async (t) => {
-  const page = await open(t, 'many', '', desktop);
-  const failOnly = (name) => `r.checks = [{name: ${JSON.stringify(`expect ${name} < 1ms`)}, verdict: 'failed', message: ''}]`;
-  for (const [name, legend, edit = ''] of [
-    ['load["few"].from(duration("1s")).latency.max', ['max of few']],
-    ['load.few.latency_all.p50', []],
-    ['load.few.latency_all.p50', ['p50 of few'], 'r.loads.few = {sent: 1, served: 1, refused: 0, latency_ms: {p50: 500}}'],
-    ['load.most.sent > 0 and let l = load.few; l.latency.p50', []],
-    ['let l = load.few; l.latency.p50', ['p50 of few'], 'r.load_details.length = 1'],
-  ]) {
-    await redraw(page, `${failOnly(name)}; ${edit}`);
-    assert.deepEqual(await latencyLegend(page), legend, name);
-  }
+  assert.match(await page.innerText('#order'), /^The result does not include the steps.*--schedule \S/s);
 });
 
 test('the duration of a step draws no latency', async (t) => {

@@ -1,7 +1,7 @@
 'use strict';
 // Requests to the control API, and their outcomes.
 
-/** @type {{curl: string, steps: string[], metrics: MetricTable, throttling: ThrottlingTables}} */
+/** @type {{curl: string, steps: string[], layers: {name: string, label: string}[], throttling: ThrottlingTables}} */
 const about = JSON.parse($('about').textContent);
 const apiURL = `${location.origin}/_wlmsim/ctl/`;
 const statusTimeoutMs = 8000;
@@ -30,13 +30,20 @@ async function errorOf(response) {
 }
 
 /**
+ * Sends a request, and reads its response.
  * @param {string} name
  * @param {RequestInit} options
+ * @param {(response: Response) => Promise<any>} read
  */
-async function request(name, options) {
-  const response = await fetch(apiURL + name, options);
-  if (!response.ok) throw await errorOf(response);
-  return response.json();
+async function request(name, options, read = response => response.json()) {
+  try {
+    const response = await fetch(apiURL + name, options);
+    if (!response.ok) throw await errorOf(response);
+    return await read(response);
+  } catch (error) {
+    // A browser reports a refused or broken connection as a TypeError, in words of its own.
+    throw error instanceof TypeError ? new Error('wlmsim up did not respond: check that it is still running', {cause: error}) : error;
+  }
 }
 
 /** @returns {Promise<ClusterStatus>} */
@@ -54,18 +61,15 @@ async function fetchStatus() {
 /** @returns {Promise<ClusterHistory>} */
 const fetchHistory = () => request('history', {signal: AbortSignal.timeout(statusTimeoutMs)});
 
-/**
- * @param {string} name of a command that has succeeded
- * @param {BurstResult} response only a burst or a load has more than a warning
- */
-const outcomeOf = (name, response) => h('span', {}, ['burst', 'load'].includes(name) ? h('b', {}, searchesText(response)) : '✓ done',
+/** @param {Outcome} response of a command that has succeeded; only a burst or a load has more than a warning */
+const outcomeOf = response => h('span', {}, response.counts ? h('b', {}, response.counts) : '✓ done',
   response.warning && h('span', {class: 'detail notice'}, response.warning), response.note && h('span', {class: 'detail'}, response.note),
   response.failure && h('span', {class: 'detail soft'}, response.failure));
 
 /**
  * Sends a command and returns its response. It throws if the command fails.
  * @param {Command} command
- * @param {typeof request} exchange makes the request and reads its response
+ * @param {(name: string, options: RequestInit) => Promise<any>} exchange makes the request and reads its response
  */
 function send([name, body], exchange = request) {
   const post = () => exchange(name, {method: 'POST', body: JSON.stringify(body)});
@@ -82,7 +86,7 @@ async function sendAndShow(command, output) {
   const place = h('span', {}, name === 'limit' ? 'pending until every node has applied it…' : 'pending…');
   output.replaceChildren(place);
   try {
-    place.replaceChildren(outcomeOf(name, await send(command)));
+    place.replaceChildren(outcomeOf(await send(command)));
     return true;
   } catch (error) {
     place.replaceChildren(failure(error));

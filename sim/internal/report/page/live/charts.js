@@ -1,11 +1,9 @@
 'use strict';
 // Searches per second and their latency for each load or group, with the faults as bands and the
-// changes of limits, the leader and the members as lines. wlmsim up keeps the history.
+// changes of limits, the leader and the members as lines. wlmsim up keeps the history, and computes the values.
 
 const shownSeconds = 60;
-const summedSeconds = 10;
 const shownSpans = 26;                                        // one for each letter
-const shownParts = 6;
 const chartHeight = 120;
 
 /** @type {Series[]} */
@@ -14,27 +12,7 @@ const latencySeries = [
   {label: 'p99', stroke: '--ink', dash: [4, 3], values: [], dots: true, gaps: true}];
 
 /** @type {Series[]} */
-const rateSeries = Object.entries(outcomeColors).map(([name, color]) => outcomeSeries(labelOf(name), color, []));
-
-/** @type {Interval} */
-const nothing = {served: 0, partial: 0, throttled: 0, rejected: 0, failed: 0, p50_ms: null, p99_ms: null};
-
-/** The ways to split a sample. @type {Record<string, {counted: string, parts: (s: Sample) => Record<string, Interval>}>} */
-const splits = {
-  load: {counted: 'searches', parts: s => s.loads ?? {}},
-  group: {counted: 'attempts', parts: s => s.groups ?? {}},
-  nothing: {counted: 'attempts', parts: s => ({all: s})},
-};
-
-/**
- * Lists counts that add up, as ctl burst does: a partial search is not also counted as served.
- * @param {Searches[]} parts
- */
-function searchesText(...parts) {
-  const [served, ...others] = [...Object.keys(outcomeColors), 'in_flight'];
-  const allInFull = metric(served, parts) === metric('served', parts);
-  return listOf([allInFull ? 'served' : served, ...others.filter(name => name === 'throttled' || metric(name, parts) > 0)], parts);
-}
+const rateSeries = about.layers.map(({name, label}) => outcomeSeries(label, outcomeColors[name], []));
 
 /** @param {number} ms since 1970 */
 const clockTime = ms => new Date(ms).toLocaleTimeString('en-GB');
@@ -49,7 +27,7 @@ class Charts {
    * @param {ClusterHistory} history
    * @param {boolean} loadsRun whether the status lists a load
    */
-  draw({now, samples, faults, changes}, loadsRun) {
+  draw({now, faults, changes, page}, loadsRun) {
     /** @param {number} ms */
     const secondsAt = ms => Math.max(-shownSeconds, (ms - now) / 1000);
     /** @param {{to?: number}} interval */
@@ -59,39 +37,30 @@ class Charts {
     replaceIfChanged('spans', h('ol', {type: 'A'}, spans.map(f => h('li', {}, code(f.description),
       f.to === f.from ? `, at ${clockTime(f.from)}` : f.to ? `, ${clockTime(f.from)} to ${clockTime(f.to)}` : `, since ${clockTime(f.from)}`))));
 
-    const hasLoads = samples.some(s => s.loads), latest = samples.filter(s => secondsAt(s.to) > -summedSeconds);
-    replaceIfChanged('recent', recentNumbers(latest, hasLoads && loadsRun));
+    const follows = page.has_loads && loadsRun, {title, source, totals} = follows ? page.recent_loads : page.recent_nodes;
+    replaceIfChanged('recent', h('div', {}, h('h2', {}, title, h('span', {class: 'soft'}, ' ', source)), totalsBlock(totals)));
 
     const select = /** @type {HTMLSelectElement} */ ($('split'));
-    chooseSplit(select, hasLoads, loadsRun);
-    this.drawParts(splits[select.value], samples.filter(shown), secondsAt);
+    chooseSplit(select, page.has_loads, loadsRun);
+    this.drawParts(page.splits[select.value], page.times);
   }
 
   /**
    * Draws the busiest loads or groups.
-   * @param {typeof splits[string]} split
-   * @param {Sample[]} samples
-   * @param {(ms: number) => number} secondsAt
+   * @param {Split} split
+   * @param {number[]} times the start of each sample, and the end of the last
    */
-  drawParts({counted, parts}, samples, secondsAt) {
-    const byName = Map.groupBy(samples.flatMap(s => Object.entries(parts(s))), ([name]) => name);
-    const sizes = [...byName].map(([name, all]) => ({name, size: metric('sent', all.map(([, part]) => part))}));
-    const names = sizes.sort((a, b) => b.size - a.size).slice(0, shownParts).map(({name}) => name).sort();
-    if (!names.length) names.push('all');                     // an empty chart, so that the first search moves nothing
-    const steps = [...samples, ...samples.slice(-1)];         // the last step needs an end
-    const xs = steps.map((s, i) => secondsAt(i < samples.length ? s.from : s.to));
+  drawParts({parts, omission}, times) {
     const before = this.figures;
-    this.figures = new Map(names.map(name => {
-      const title = `${name || 'no group'}: ${counted} per second`, [rates, latency] = before.get(title) ?? this.newFigures(title);
-      /** @param {Sample} s */
-      const part = s => Object.hasOwn(parts(s), name) ? parts(s)[name] : nothing;
-      plot(rates, rateSeries, xs, Object.keys(outcomeColors).map(name => steps.map(s => metric(name, [part(s)]) * 1000 / (s.to - s.from))));
-      plot(latency, latencySeries, samples.map(s => secondsAt(s.to)), [samples.map(s => part(s).p50_ms), samples.map(s => part(s).p99_ms)]);
-      return [title, [rates, latency]];
+    this.figures = new Map(parts.map(({title, rates, p50, p99}) => {
+      const figures = before.get(title) ?? this.newFigures(title);
+      plot(figures[0], rateSeries, times, rates.map(values => times.map((_, i) => values?.[i] ?? values?.at(-1) ?? 0))); // the last step needs an end
+      plot(figures[1], latencySeries, times.slice(1), [p50, p99]);
+      return [title, figures];
     }));
     const figures = [...this.figures.values()].flat(), drawn = [...$('rates').children];
     if (figures.length !== drawn.length || figures.some((f, i) => f !== drawn[i])) $('rates').replaceChildren(...figures);
-    replaceIfChanged('more-rates', h('div', {class: 'soft small'}, byName.size > names.length && `The ${names.length} busiest of ${byName.size} are shown.`));
+    replaceIfChanged('more-rates', h('div', {class: 'soft small'}, omission));
   }
 
   /** @param {string} title */
@@ -138,21 +107,4 @@ function legendOf(series) {
   /** @param {Series} s */
   const shapeOf = s => s.fill ? 'area' : s.dash ? 'dashed' : 'solid';
   return h('div', {class: 'legend small'}, series.map(s => h('span', {class: shapeOf(s), style: `--color: var(${s.stroke})`}, s.label)));
-}
-
-/**
- * Shows how the latest searches ended and how many are in flight: those of the loads if any
- * are running, since only their clients see a node that is down.
- * @param {Sample[]} latest
- * @param {boolean} hasLoads
- */
-function recentNumbers(latest, hasLoads) {
-  /** @type {(s: Sample) => Searches[]} */
-  const partsOf = s => hasLoads ? Object.values(s.loads ?? {}) : [s];
-  // Each sample has the searches that were in flight at its end, so only the newest counts for them.
-  const ended = latest.flatMap(partsOf).map(s => ({...s, in_flight: 0})), inFlight = metric('in_flight', latest.slice(-1).flatMap(partsOf));
-  return h('div', {},
-    h('h2', {}, `Last ${summedSeconds} seconds`, h('span', {class: 'soft'}, hasLoads ? ' of the loads, as their clients saw them' : ' as the nodes saw them, without failed connections')),
-    headlineNumbers([...outcomeNumbers(ended).filter(n => n.label !== labelOf('sent')), {label: `${labelOf('in_flight')} now`, value: number(inFlight), bad: inFlight > 0 && !metric('sent', ended)}]),
-    causesLine(ended));
 }

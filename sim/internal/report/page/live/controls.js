@@ -33,11 +33,21 @@ const limitField = name => /** @type {HTMLInputElement} */ (document.querySelect
 function fillLimitForm() {
   const group = limitField('group'), userGroups = currentGroups.filter(g => !g.demo);
   if (!group.dataset.edited) group.value = (userGroups.find(g => g.name === group.value) ?? userGroups.find(isLimited) ?? userGroups[0])?.name ?? group.defaultValue;
-  const {node_limit, by} = currentGroups.find(g => g.name === group.value) ?? {node_limit: limitField('node_limit').defaultValue, by: 'username'};
+  const {node_limit, by} = currentGroups.find(g => g.name === typedIn(group)) ?? {node_limit: limitField('node_limit').defaultValue, by: 'username'};
   for (const [name, value] of Object.entries({node_limit, by})) {
     const field = limitField(name);
     if (!field.dataset.edited && field.value !== String(value)) field.value = String(value);
   }
+}
+
+/**
+ * Returns what a field has, without the spaces around it that a user types or pastes by accident. The nodes accept
+ * such spaces in a name, so the exact name of an existing group stays as it is.
+ * @param {HTMLInputElement | HTMLSelectElement} field
+ */
+function typedIn(field) {
+  const isExact = field instanceof HTMLSelectElement || field.name === 'group' && currentGroups.some(g => g.name === field.value);
+  return isExact ? field.value : field.value.trim();
 }
 
 /**
@@ -46,7 +56,7 @@ function fillLimitForm() {
  */
 function fieldsOf(form) {
   const fields = [...form.querySelectorAll('select'), ...form.querySelectorAll('input')];
-  return Object.fromEntries(fields.filter(f => f.value && !f.closest('[hidden]')).map(f => [f.name, f.value]));
+  return Object.fromEntries(fields.filter(f => typedIn(f) && !f.closest('[hidden]')).map(f => [f.name, typedIn(f)]));
 }
 
 /** @param {HTMLFormElement} form */
@@ -70,8 +80,8 @@ function refreshForm(form) {
  */
 function setOptions(id, values) {
   const list = $(id), {chosen} = list.dataset;
-  const options = values.map(value => h('option', {value}, value || '(use rules)'));
-  if (chosen !== undefined && !values.includes(chosen)) options.push(h('option', {value: chosen}, `(missing) ${chosen}`));
+  const options = values.map(value => h('option', {value}, nameText(value) || '(use rules)'));
+  if (chosen !== undefined && !values.includes(chosen)) options.push(h('option', {value: chosen}, `(missing) ${nameText(chosen)}`));
   if (options.length === list.children.length && options.every((option, i) => option.isEqualNode(list.children[i]))) return;
   list.replaceChildren(...options);
   for (const option of options.filter(o => o.value === chosen)) option.selected = true;
@@ -88,7 +98,7 @@ function refreshControls(status) {
   setOptions('burst-group', [...groups, '', ...demoGroups]);
   setOptions('load-group', [...groups, '', ...demoGroups]);
   setOptions('group-names', groups);
-  $('tour-first').hidden = !hasGate(status);
+  $('tour-first').hidden = !status.page.has_late_limit;
   $('no-faults').hidden = status.allow_faults;
   for (const part of document.querySelectorAll('.needs-faults')) part.toggleAttribute('disabled', !status.allow_faults);
   for (const form of document.forms) refreshForm(form);

@@ -1,29 +1,47 @@
 'use strict';
-// The form that sends a steady load. A load is one request, so it ends with the page.
+// The form that sends a steady load. A load is one request, so it ends with the page. Its totals come with the status,
+// because only wlmsim up sees the searches that end after that request.
 
 /** Ends the request of this page's load, if there is one. @type {AbortController | undefined} */
 let loadStopper;
 
+/** The name of this page's latest load, and the error that has kept it from starting or has cut it short. @type {{name?: string, error?: unknown}} */
+let ownLoad = {};
+
+/** @type {LoadReport[]} as of the latest status, the newest first */
+let loadReports = [];
+
+const loadStates = {running: 'Running.', stopping: 'Stopping.', stopped: 'Stopped.', ended: 'Ended.'};
+
+/** Shows the newest load, this page's own, and all others that have not ended. */
+function drawLoads(reports = loadReports) {
+  loadReports = reports;
+  const isStale = document.body.classList.contains('stale');
+  /** @param {LoadReport} load */
+  const stateOf = ({name, state, final}) => {
+    if (isStale && !final) return 'Last seen before wlmsim up stopped responding.';
+    return state === 'running' && name === ownLoad.name && loadStopper ? 'Running while this page is open.' : loadStates[state];
+  };
+  const shown = loadReports.filter(({name, final}, i) => i === 0 || !final || name === ownLoad.name);
+  replaceIfChanged('load-output', h('span', {}, !!ownLoad.error && failure(ownLoad.error),
+    shown.map(load => h('span', {class: 'load-report'}, stateOf(load), ' ', h('span', {class: 'soft'}, `${load.name}: `), outcomeOf(load)))));
+}
+
 /**
- * Sends a request, and passes each line of its response to onLine when it arrives.
- * @param {string} name
- * @param {RequestInit} options
- * @param {(line: BurstResult) => void} onLine
+ * Reads the streamed response to a load until it ends. Only the load's name in the first line is of interest.
+ * @param {Response} response
  */
-async function requestLines(name, options, onLine) {
-  const response = await fetch(apiURL + name, {...options, headers: {Accept: 'application/x-ndjson'}});
-  if (!response.ok || !response.body) throw await errorOf(response);
-  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
-  let incomplete = '';
+async function followLoad(response) {
+  const reader = /** @type {NonNullable<Response['body']>} */ (response.body).pipeThrough(new TextDecoderStream()).getReader();
+  let beginning = '';
   for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
-    const lines = (incomplete + chunk.value).split('\n');
-    incomplete = lines.pop() ?? '';
-    for (const line of lines) onLine(JSON.parse(line));
+    if (!ownLoad.name) beginning += chunk.value;
+    if (beginning.includes('\n')) ownLoad.name ??= JSON.parse(beginning.split('\n')[0]).name;
   }
 }
 
 /**
- * Starts the form's load and shows its totals until it ends, or stops the load that is running.
+ * Starts the form's load and waits for its end, or stops the load that is running.
  * @param {HTMLFormElement} form
  */
 async function toggleLoad(form) {
@@ -34,21 +52,17 @@ async function toggleLoad(form) {
   button.textContent = 'Stop load';
   button.formNoValidate = true;
 
-  const state = h('span', {}, 'Running while this page is open. '), totals = h('span', {});
-  form.querySelectorAll('output')[0].replaceChildren(state, totals);
-  /** @param {BurstResult} soFar */
-  const show = soFar => totals.replaceChildren(outcomeOf('load', soFar));
+  ownLoad = {};
   try {
-    await send(commandOf(form), (name, options) => requestLines(name, {...options, signal}, show));
-    state.replaceChildren('Ended. ');
+    await send(commandOf(form), (name, options) => request(name, {...options, signal, headers: {Accept: 'application/x-ndjson'}}, followLoad));
   } catch (error) {
-    const cause = totals.hasChildNodes() ? new Error('Cut short: the connection to wlmsim up was lost.') : error;
-    state.replaceChildren(signal.aborted ? 'Stopped.' : failure(cause), ' ');
+    if (!signal.aborted) ownLoad.error = error;
   }
 
   loadStopper = undefined;
   button.textContent = 'Start load';
   button.formNoValidate = false;
+  drawLoads();
 }
 
 // Enter in a field submits the form, which would stop the load that is running.

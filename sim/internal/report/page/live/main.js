@@ -12,11 +12,13 @@ async function poll() {
   const status = await fetchStatus().catch(showNoStatus);
   setTimeout(poll, pollMs);
   document.body.classList.toggle('stale', !status);
-  if (!status) return;
+  if (!status) return drawLoads();
   if (instance && status.instance !== instance) forgetResults();
   instance = status.instance;
   loadsRun = Boolean(status.loads);
   drawStatus(status);
+  drawLoads(status.page.loads);
+  drawTour(status.page.demo);
   refreshControls(status);
 }
 
@@ -29,7 +31,8 @@ function showNoStatus(error) {
 /** Removes what an earlier wlmsim up has responded. What the user has typed stays. */
 function forgetResults() {
   for (const result of document.querySelectorAll('output, #findings, #recent, #rates, #more-rates, #spans')) result.replaceChildren();
-  listCommands([]);
+  [demoReport, tourReply] = [{version: 0}, undefined];
+  if (!loadStopper) ownLoad = {};
   startOutcomes.clear();
 }
 

@@ -1,4 +1,4 @@
-// The JSON of package sim/internal/live/control, as far as the live page uses it.
+// The JSON of package sim/internal/live/control, and of page_*.go in package controlapi, as far as the live page uses it.
 
 declare const uPlot: typeof import('uplot');
 
@@ -17,14 +17,22 @@ interface ClusterStatus {
   notes?: string[];
   profile: string;
   switches?: Record<string, string>;
-  loads?: (Searches & {name: string})[];
+  loads?: unknown[];
+  page: {
+    loads: LoadReport[];
+    load_table?: SearchTable;
+    node_table: SearchTable;
+    demo: DemoReport;
+    has_late_limit: boolean;
+    quoted: Record<string, string>;
+  };
 }
 
 interface ClusterHistory {
   now: number;
-  samples: Sample[];
   faults: Span[];
   changes: Span[];
+  page: {has_loads: boolean, recent_loads: Recent, recent_nodes: Recent, times: number[], splits: Record<string, Split>};
 }
 
 interface Span {
@@ -33,30 +41,11 @@ interface Span {
   to?: number;
 }
 
-interface Interval extends Searches {
-  p50_ms: number | null;
-  p99_ms: number | null;
-}
+interface Recent { title: string, source: string, totals: Totals }
 
-interface Sample extends Interval {
-  from: number;
-  to: number;
-  groups?: Record<string, Interval>;
-  loads?: Record<string, Interval>;
-}
-
-interface Searches {
-  served: number;
-  partial: number;
-  throttled: number;
-  rejected: number;
-  failed: number;
-  gave_up?: number;
-  in_flight?: number;
-  causes?: Record<string, number>;
-  error_causes?: Record<string, number>;
-  timed_out?: number;
-  partial_timed_out?: number;
+interface Split {
+  parts: {title: string, rates: (number[] | null)[], p50: (number | null)[], p99: (number | null)[]}[];
+  omission?: string;
 }
 
 type Role = 'cluster_manager' | 'data' | 'coordinating_only';
@@ -70,7 +59,7 @@ interface NodeDown {
   restart_in_ms?: number;
 }
 
-interface NodeUp extends Searches {
+interface NodeUp {
   name: string;
   roles: Role[] | null;
   url: string;
@@ -120,26 +109,25 @@ interface Bucket {
   held: number;
 }
 
-interface BurstResult extends Searches {
+interface Outcome {
+  counts?: string;
   warning?: string;
   note?: string;
   failure?: string;
 }
 
-interface DemoResult {
-  node: string;
-  group: string;
-  burst: BurstResult;
-  on_default: number;
-  commands: Command[];
+interface LoadReport extends Outcome {
+  name: string;
+  state: 'running' | 'stopping' | 'stopped' | 'ended';
+  final?: boolean;
 }
 
-/** The fields are all absent unless the demonstration has throttled searches. */
-interface ReleaseResult {
-  node: string;
-  group?: string;
-  throttled: number;
-  total_throttled: number;
+interface DemoReport {
+  version: number;
+  before?: string;
+  finding?: string;
+  after?: string;
+  commands?: Command[];
 }
 
 /** A command of the control API and its body. */

@@ -8,6 +8,12 @@ const defaultGroup = 'DEFAULT_WORKLOAD_GROUP';
 /** @type {Record<Role, string>} */
 const roleLabels = {cluster_manager: 'manager', data: 'data', coordinating_only: 'coordinating only'};
 
+/** The quoted form of each name that would look like another name, as of the latest status. @type {Record<string, string>} */
+let quotedNames = {};
+
+/** @param {string} name of a group, a user or a role */
+const nameText = name => Object.hasOwn(quotedNames, name) ? quotedNames[name] : name;
+
 /** @param {ClusterStatus} status */
 const nodesUp = status => status.nodes.filter(n => 'groups' in n);
 
@@ -59,16 +65,19 @@ function patch(shown, content) {
   [...shown.childNodes].forEach((child, i) => patch(child, children[i]));
 }
 
+/** @param {HTMLElement} table */
+const scrolling = table => h('div', {class: 'wide', tabindex: 0}, table);
+
 /** @type {(heads: string[], rows: HTMLElement[]) => HTMLElement} */
-const tableOf = (heads, rows) => h('div', {class: 'wide', tabindex: 0},
-  labelled(h('table', {}, h('thead', {}, row(heads.map(text => h(text ? 'th' : 'td', {}, text)))), h('tbody', {}, rows))));
+const tableOf = (heads, rows) => scrolling(labelled(h('table', {}, h('thead', {}, row(heads.map(text => h(text ? 'th' : 'td', {}, text)))), h('tbody', {}, rows))));
 
 /** @param {...unknown} contents */
 const cells = (...contents) => contents.map(content => h('td', {}, content));
 
 /** @param {ClusterStatus} status */
 function drawStatus(status) {
-  const up = nodesUp(status);
+  const up = nodesUp(status), {load_table: loadTable, node_table: nodeTable} = status.page;
+  quotedNames = status.page.quoted;
   replaceIfChanged('profile', profileText(status));
   replaceIfChanged('headline', headline(status));
   patch($('node-row'), h('div', {id: 'node-row'}, h('ul', {'aria-label': 'Nodes'}, status.nodes.map(n => nodeCard(n, status)),
@@ -81,26 +90,13 @@ function drawStatus(status) {
   replaceIfChanged('groups', groupTable(status.groups ?? [], up));
   $('why-missed').hidden = !status.notes;
   replaceIfChanged('notes', h('div', {}, status.notes?.map(note => h('p', {}, capitalized(note), '.'))));
-  replaceIfChanged('loads', h('div', {}, status.loads && [h('h3', {}, 'Searches that the loads’ clients saw'),
-    searchTable('Load', status.loads, code, ['gave_up'])]));
-  replaceIfChanged('searches', searchTable('Node', up, name => h('b', {}, name)));
+  replaceIfChanged('loads', h('div', {}, loadTable && [h('h3', {}, 'Searches that the loads’ clients saw'), scrolling(searchTable(loadTable))]));
+  replaceIfChanged('searches', scrolling(searchTable(nodeTable)));
   patch($('buckets'), h('div', {id: 'buckets'}, bucketTable(up)));
 }
 
 /** @param {ClusterStatus} status */
 const votersWithoutCard = status => status.absent_voters.filter(name => !status.nodes.some(n => n.name === name));
-
-/**
- * Lists the searches of loads or nodes since their start. Its columns do not come and go with their counts.
- * @param {string} what
- * @param {(Searches & {name: string})[]} all
- * @param {(name: string) => HTMLElement} named
- * @param {string[]} more metrics that only some know
- */
-function searchTable(what, all, named, more = []) {
-  const shown = ['served', 'partial', 'timed_out', 'throttled', 'rejected', ...more, 'status_other', 'in_flight'];
-  return tableOf([what, ...shown.map(name => capitalized(headingOf(name)))], all.map(one => row(cells(named(one.name), ...shown.map(name => number(metric(name, [one])))))));
-}
 
 /** @param {ClusterStatus} status */
 function profileText(status) {
@@ -169,7 +165,7 @@ function versionsOf(node, status) {
 function groupTable(groups, nodes) {
   if (!nodes.length) return h('p', {class: 'soft'}, 'Unknown while no node is up.');
   if (nodes.every(n => !n.published_version)) return h('p', {class: 'soft'}, 'Unknown until a node has the cluster state.');
-  const rows = groups.map(g => row(cells(code(g.name), limitCell(g), throttledText(g, nodes))));
+  const rows = groups.map(g => row(cells(code(nameText(g.name)), limitCell(g), throttledText(g, nodes))));
   // The default group has no limit, so it is listed only if it has the 429s of other groups.
   const misplaced = nodes.map(n => ({name: n.name, count: n.default_group_throttled}));
   if (misplaced.some(c => c.count)) {
@@ -237,7 +233,7 @@ function bucketTable(nodes) {
 const groupOf = ({node, bucket}) => node.groups.find(g => g.id === bucket.group);
 
 /** @param {string} name which its cell may cut off */
-const withTooltip = name => h('code', {title: name}, name);
+const withTooltip = name => h('code', {title: nameText(name)}, nameText(name));
 
 /** @param {{node: NodeUp, bucket: Bucket}} place */
 function bucketRow({node, bucket}) {

@@ -9,6 +9,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 	"github.com/wlmsim/wlmsim/sim/internal/report/narration"
 	"github.com/wlmsim/wlmsim/sim/internal/report/nodestate"
 	"github.com/wlmsim/wlmsim/sim/internal/searchname"
@@ -25,11 +26,12 @@ type Client struct {
 	// for a nested search, and for a request that is no search.
 	Series string        `json:"series,omitempty"`
 	From   time.Duration `json:"from"`
-	Status int           `json:"status,omitempty"`
-	// Cause is the name of the metric that says why an attempt was throttled, or "" if it was not.
-	Cause string `json:"cause,omitempty"`
+	// Layer is the position in [Attempts.Layers], from 1, of the layer that counts the attempt. It is 0 if the attempt
+	// has not ended. Bin is the index of the interval in which the attempt was sent. [Run.BinAttempts] sets both.
+	Layer int `json:"layer,omitempty"`
+	Bin   int `json:"bin,omitempty"`
 	// LatencyMS is set for a served attempt. For a load's attempt, it includes [result.LoadDetail.RoundTripMS].
-	LatencyMS float64 `json:"latency_ms,omitempty"`
+	LatencyMS float64 `json:"-"`
 	// Acquired and Released are the numbers of the events between which the search holds a permit. Released
 	// is 0 if it still holds it when the history ends.
 	Acquired uint64 `json:"acquired,omitempty"`
@@ -47,6 +49,9 @@ type Client struct {
 	// makes them share a bucket.
 	bucketMate *principalName
 	rejection  int // the index of the event in which the search was over its limit
+	// cause is the name of the metric that says why the attempt was throttled, or "" if it was not.
+	cause   string
+	outcome outcome.Outcome
 
 	owner     string   // the other node to which the search has sent a request for a shared permit
 	toldNodes []string // the nodes to which the search's shard requests have carried its user or role name
@@ -218,7 +223,7 @@ func (cs *clients) find(e *history.Event, permit *nodestate.Permit) *Client {
 }
 
 func (cs *clients) add(e *history.Event) *Client {
-	c := &Client{Node: e.Node, From: e.At, place: len(cs.all) + 1}
+	c := &Client{Node: e.Node, From: e.At, outcome: outcome.InFlight, place: len(cs.all) + 1}
 	cs.all = append(cs.all, c)
 	return c
 }
@@ -285,15 +290,28 @@ func (cs *clients) observe(c *Client, i int, e *history.Event, a *narration.Admi
 		c.rejection = i
 		// Set the cause in the parents too, because a search can fail with the 429 of its nested or remote search.
 		for affected := c; affected != nil && a != nil && a.Throttled(); affected = affected.parent {
-			affected.Cause = a.Cause().Name
+			affected.cause = a.Cause().Name
 		}
 	case history.RequestAnswered:
-		c.Status = e.Status
-		if e.Status != 429 {
-			c.Cause = ""
-		}
+		c.outcome = outcomeOf(e, c.cause)
 		if e.Status == 200 {
 			c.LatencyMS = float64((e.At-c.From).Microseconds())/1000 + cs.roundTrips[c.Series]
 		}
 	}
+}
+
+// outcomeOf returns the outcome that a response has recorded. The history of an earlier release has only the status,
+// so cause must say why a search was throttled.
+func outcomeOf(response *history.Event, cause string) outcome.Outcome {
+	switch {
+	case response.Outcome != "" || response.Status == 200:
+		return outcome.Named(response.Outcome)
+	case response.Status != 429:
+		return outcome.Failed
+	case cause == "":
+		return outcome.Rejected
+	case cause == outcome.Metrics.OtherCause.Name:
+		return outcome.Throttled
+	}
+	return outcome.Named(cause)
 }

@@ -21,7 +21,9 @@ type Run struct {
 	Messages []*Message    `json:"messages"`
 	Buckets  []*Bucket     `json:"buckets"`
 	// Faults is set only for a result without a timeline of its own, as from an early release.
-	Faults []result.Change `json:"faults,omitempty"`
+	Faults []result.Change `json:"-"`
+
+	hasOutcomes bool // true if some event has a [history.Event.Outcome]
 }
 
 // RunRow is a row of a run.
@@ -82,6 +84,7 @@ func OfRun(r *result.Result, events []history.Event) *Run {
 	b.uncounted = findUncountedPermits(events, narrator)
 
 	timeline := &Run{Clients: b.clients.all, Messages: b.messages()}
+	timeline.hasOutcomes = slices.ContainsFunc(events, func(e history.Event) bool { return e.Outcome != "" })
 	timeline.Rows = b.rows()
 	timeline.Buckets = b.addPanels(timeline.Rows)
 	if len(events) > 0 {

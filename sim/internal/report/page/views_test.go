@@ -1,0 +1,80 @@
+package page
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+func TestLatencyIsChartedOnlyIfTheServedSearchesOfItsLoadCanShowIt(t *testing.T) {
+	latency := &result.LatencyMS{P50: 1, Max: 9}
+	served := result.Searches{Sent: 1, Served: 1, Latency: latency}
+	throttled := result.Searches{Sent: 2, Served: 1, Refused: 1, Latency: latency}
+	for _, row := range []struct {
+		expression string
+		few        result.Searches
+		loads      []string
+		want       []string
+	}{
+		{`load["few"].from(duration("1s")).latency.max`, throttled, []string{"few", "most"}, []string{"max of few"}},
+		{"load.few.latency_all.p50", throttled, []string{"few", "most"}, nil},
+		{"load.few.latency_all.median", served, []string{"few", "most"}, []string{"p50 of few"}},
+		{"load.most.sent > 0 and let l = load.few; l.latency.p50", served, []string{"few", "most"}, nil},
+		{"let l = load.few; l.latency.p50", served, []string{"few"}, []string{"p50 of few"}},
+	} {
+		t.Run(row.expression, func(t *testing.T) {
+			r := runWith("3.10", 0, check.Result{Name: "expect " + row.expression + " < 1ms", Verdict: check.Failed})
+			r.Loads = map[string]result.Searches{"few": row.few, "most": served}
+			for _, name := range row.loads {
+				series := &result.LoadSeries{Interval: 1, Points: []result.Searches{r.Loads[name]}}
+				r.LoadDetails = append(r.LoadDetails, result.LoadDetail{Name: name, Series: series})
+			}
+			var labels []string
+			if chart := latencyChartOf(r); chart != nil {
+				for _, line := range chart.Lines {
+					labels = append(labels, line.Label)
+				}
+			}
+			require.Equal(t, row.want, labels)
+		})
+	}
+}
+
+// The first release stored no descriptions of the observed values, and none up to 0.20.0 stored the violations.
+func TestExplorationOfAnEarlierReleaseCallsNoOutcomeAllowedThatMayViolateAStep(t *testing.T) {
+	outcome := func(status int, schedule string) result.Outcome {
+		return result.Outcome{Observed: result.Observed{{Name: "second", Value: status}}, Schedules: 1000, Schedule: schedule}
+	}
+	r := &result.Result{Exploration: &result.Exploration{Outcomes: []result.Outcome{outcome(200, "a b"), outcome(429, "b a")}}}
+	r.Add(result.Check{Result: check.Result{Name: "expect search second: 200", Verdict: check.Failed}, Schedule: "b a"})
+
+	v := newRaceView(r)
+	require.Equal(t, []string{"second", "Schedules"}, v.Headings)
+	require.Equal(t, []raceRow{
+		{Label: "violates an expectation", Fails: true, Cells: []string{"429", "1,000"}, Schedule: "b a"},
+		{Label: "unknown", Cells: []string{"200", "1,000"}, Schedule: "a b", rank: otherRow},
+	}, v.Rows)
+	require.Contains(t, v.Note, "did not record")
+}
+
+func TestEntriesWithOneTitleNameOnlyWhatTellsThemApart(t *testing.T) {
+	failure := func(name string, line int) check.Result {
+		return check.Result{Name: name, Verdict: check.Failed, Line: line}
+	}
+	var runs []*result.Result
+	for seed := range uint64(2) {
+		runs = append(runs,
+			runWith("3.10", seed, failure("expect a", 1), failure("expect a", 2), failure("expect b", 3), failure("expect c", 4)),
+			runWith("reviewed", seed, failure("expect b", 3)))
+	}
+	var titles []string
+	for _, e := range entriesOf(runs, nil) {
+		titles = append(titles, e.Title+"; "+e.Distinction)
+	}
+	require.Equal(t, []string{
+		"expect a; line 1", "expect a; line 2", "expect b; profile 3.10", "expect c; ", "expect b; profile reviewed",
+	}, titles)
+}
