@@ -340,7 +340,7 @@ test('every tab shows what wlmsim up reports', limits, async (t) => {
       await button(page, 'Set limit').click();
       await shows(page, '#groups tr', `shop${name.length} per node`);
     }
-    assert.deepEqual(await cluster.contents(), ['shop: 5 per node']);
+    assert.deepEqual(await cluster.contents(), ['shop: 5 per node, by username']);
 
     await cluster.ctl('limit', { group: 'shop ', node_limit: 1 });
     await shows(page, '#groups tr', /^"shop "1 per node/);
