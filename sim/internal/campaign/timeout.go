@@ -2,6 +2,7 @@ package campaign
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/internal/report/progresstext"
@@ -57,6 +58,8 @@ func (t *timeout) describe(dump string) (summary, details string) {
 		return fmt.Sprintf("%s: at this speed, --timeout %v would do", text, t.suggestion()), ""
 	case t.advancing:
 		return fmt.Sprintf("%s: try --timeout %v", text, t.suggestion()), ""
+	case strings.TrimSpace(dump) == "":
+		return text + ": the run was blocked", ""
 	case busy.MatchString(dump):
 		return text + " while still computing: shorten the scenario or raise --timeout", "stack:\n" + blocked(dump)
 	}

@@ -49,7 +49,7 @@ func TestTimeoutDependsOnProgress(t *testing.T) {
 		{"not after the planned end", "overrun", campaign.Config{ExtendLimit: true},
 			`simulated, past the last step and load and waiting for a search: try --timeout \w+$`, 1},
 		{"not while the clock stands still", "stall", campaign.Config{ExtendLimit: true},
-			`with 1s of 10h simulated: the run was blocked\nblocked on:\n`, 2},
+			`with 1s of 10h simulated: the run was blocked\b`, 2},
 	}
 	if testing.Short() {
 		rows = rows[:1]

@@ -57,7 +57,7 @@ func newRaceView(r *result.Result) *raceView {
 		v.Rows = append(v.Rows, outcomeRow(r, &o, lacksViolations))
 	}
 	ofChecks := checkRows(r, v.Rows, len(v.Headings))
-	v.Rows = append(ofChecks, v.Rows...)
+	v.Rows = slices.Insert(v.Rows, 0, ofChecks...)
 	slices.SortStableFunc(v.Rows, func(a, b raceRow) int { return cmp.Compare(a.rank, b.rank) })
 	for i, row := range v.Rows {
 		v.Rows[i].Repeat, _ = replaycmd.OfSchedule(r, row.Schedule) // The script falls back on the result's command.
