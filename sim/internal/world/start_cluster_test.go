@@ -77,14 +77,14 @@ func TestClusterThatIsTooSlowToFormSaysWhy(t *testing.T) {
 // "50m" is a slip for 50ms. The wait must not grow with such a latency, or days would be simulated before the error.
 func TestClusterThatCannotFormSoonNamesTheKey(t *testing.T) {
 	testenv.Slow(t)
-	const soon = `not ready within 2m[\d.]+s of starting.*\n`
+	const soon = `.*not ready within 2m[\d.]+s of starting.*\n`
 	for _, c := range []struct{ cluster, key, bad, want, advised string }{
-		{"failure_detection: fast", "latency", "50m", soon + `.*up to 50m0s, nodes cannot join\nlower the cluster's latency to 150ms$`, "150ms"},
-		{"failure_detection: fast, managers: 1", "latency", "50m", soon + `.*\nlower the cluster's latency to 1s$`, "1s"},
-		{"managers: 3", "latency", "50m", soon + `.*\nlower the cluster's latency to 2s$`, "2s"},
+		{"failure_detection: fast", "latency", "50m", `up to 50m0s, nodes cannot join\n` + soon + `lower the cluster's latency to 150ms$`, "150ms"},
+		{"failure_detection: fast, managers: 1", "latency", "50m", soon + `lower the cluster's latency to 1s$`, "1s"},
+		{"managers: 3", "latency", "50m", soon + `lower the cluster's latency to 2s$`, "2s"},
 		{"failure_detection: fast", "latency", "50s", `lower the cluster's latency to 150ms$`, "150ms"},
-		{"managers: 1", "loss", "0.99", `with a loss of 0.99, nodes cannot join\nlower the cluster's loss to 0.1$`, "0.1"},
-		{"managers: 1", "delays", "{applier.notify: 5m}", `the cluster's delays .*\nlower it to less than 2m1\ds`, "{applier.notify: 2m}"},
+		{"managers: 1", "loss", "0.99", `with a loss of 0.99, nodes cannot join\n.*\nlower the cluster's loss to 0.1$`, "0.1"},
+		{"managers: 1", "delays", "{applier.notify: 5m}", `the cluster's delays .*\n.*\nlower it to less than 2m1\ds`, "{applier.notify: 2m}"},
 	} {
 		t.Run(c.cluster+", "+c.key+": "+c.bad, func(t *testing.T) {
 			start := func(value string) error {
