@@ -328,7 +328,7 @@ test('the duration of a step draws no latency', async (t) => {
 });
 
 test('a long failure is cut only above a chart, and is whole in print, on focus or after a click', async (t) => {
-  const failWith = (count, lines) => `r.checks = new Array(${count}).fill({name: 'deadlock', verdict: 'failed', message: new Array(${lines}).fill('waits').join('\\n')})`;
+  const failWith = (count, lines) => `delete r.run.latency; r.checks = new Array(${count}).fill({name: 'deadlock', verdict: 'failed', message: new Array(${lines}).fill('waits').join('\\n')})`;
   const messages = (page) => page.locator('#failures td:last-child > div');
   const cut = (page) => messages(page).evaluateAll((all) => all.map((e) => e.scrollHeight > e.clientHeight));
   const page = await open(t, 'many', '', desktop);
