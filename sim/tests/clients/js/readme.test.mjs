@@ -38,7 +38,7 @@ test('the page has the profile and the README’s counts', async () => {
 });
 
 test('a later group is throttled in the registration lag', async () => {
-  assert.match(await press('Show uncounted 429s'), new RegExp(`^wlmsim-demo on m\\d: 1 served, 2 throttled\\. ${miscounted}`));
+  assert.match(await press('Show uncounted 429s'), new RegExp(`^wlmsim-demo on m\\d: 1 served, 2 throttled \\(429: over the node limit\\), 0 errors\\. ${miscounted}`));
   assert.match(await press('Release'), /^Released/);
 });
 
@@ -69,7 +69,7 @@ for (const { group, want, recentCauses } of [
     // This comes first, because the 429s are among the recent searches for only ten seconds.
     await shows('#recent', recentCauses);
     await shows('#burst output', 'served');
-    assert.equal(await page.innerText('#burst output b'), want);
+    assert.equal(await page.innerText('#burst output b'), `${want} (429: over the node limit), 0 errors`);
   });
 }
 
