@@ -70,7 +70,7 @@ func TestEveryDrawMustBeValid(t *testing.T) {
 
 func TestAppendedStepDrawsNothing(t *testing.T) {
 	for _, step := range []string{"crash: any", "crash: d1, for: 1s..2s"} {
-		_, err := parse(t, drawnFile).Then(0, step)
+		_, err := scenario.NewSequel(parse(t, drawnFile)).Decode(0, step)
 		require.Error(t, err, step)
 	}
 }

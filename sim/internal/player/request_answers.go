@@ -4,6 +4,8 @@ import (
 	"context"
 	"maps"
 	"sync"
+
+	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // answers stores the response to each scenario step that has an id, so that expectations such as
@@ -69,6 +71,19 @@ func (a *answers) all() map[string]any {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return maps.Clone(a.of)
+}
+
+// to returns the responses to some steps, by id.
+func (a *answers) to(steps []scenario.Step) map[string]any {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	some := map[string]any{}
+	for i := range steps {
+		if answer, arrived := a.of[steps[i].ID()]; arrived {
+			some[steps[i].ID()] = answer
+		}
+	}
+	return some
 }
 
 // Resume copies the group and rule IDs and the stored responses from another player, so that p can
