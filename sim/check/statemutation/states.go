@@ -13,11 +13,16 @@ import (
 // window is how many later states must be added before a state may be forgotten.
 const window = 64
 
+// rereadsPerState is how many entries may be reread for each added state, on average. So states of up to 1,024
+// entries are reread whole whenever some are forgotten, and larger ones less often.
+const rereadsPerState = 16
+
 // States watches the latest states of one node. The zero value is ready, and is not safe for
 // concurrent use.
 type States struct {
 	watched []watchedState
-	passes  int    // the number of calls of Change
+	passes  int    // the number of checks so far
+	added   int    // the number of states that were added since the last call of Change
 	change  string // describes the first change that was found, or is ""
 }
 
@@ -34,42 +39,67 @@ type watchedState struct {
 type part struct {
 	value reflect.Value // Comparing it with == compares addresses, not contents.
 	text  string
-	// intactIn is the number of the last call of Change that reread the value and found it unchanged. A part that
-	// several states share is thus read only once per call.
+	// intactIn is the number of the last check that need not read the value any more. A part that several
+	// states share is thus read only once per check.
 	intactIn int
 }
 
 // Add starts watching a state. To bound memory, it checks and forgets old states.
 func (s *States) Add(state *cluster.State) {
 	if len(s.watched) == 2*window {
-		s.Change()
-		s.watched = slices.Delete(s.watched, 0, window)
+		s.forgetOlderHalf()
 	}
+	s.added++
+
 	contents := reflect.ValueOf(state).Elem()
 	fields := make([][]*part, contents.NumField())
+	previousContents := contents
 	if len(s.watched) > 0 {
-		copy(fields, s.watched[len(s.watched)-1].fields)
+		previous := s.watched[len(s.watched)-1]
+		previousContents = reflect.ValueOf(previous.state).Elem()
+		copy(fields, previous.fields)
 	}
 	for i, previous := range fields {
-		fields[i] = record(contents.Field(i), previous)
+		fields[i] = record(contents.Field(i), previousContents.Field(i), previous)
 	}
 	s.watched = append(s.watched, watchedState{state, state.Version(), fields})
 }
 
+// forgetOlderHalf checks the older half of the watched states, and stops watching them.
+//
+// Rereading every entry each time would be slow while thousands of indices are created one by one. So it may skip the
+// entries that the oldest remaining state shares. They are still watched, and a later check reads them.
+func (s *States) forgetOlderHalf() {
+	shared := slices.Concat(s.watched[window].fields...)
+	if len(shared) <= s.added*rereadsPerState {
+		s.Change()
+	} else {
+		s.passes++
+		for _, p := range shared {
+			p.intactIn = s.passes
+		}
+		s.check(s.watched[:window])
+	}
+	s.watched = slices.Delete(s.watched, 0, window)
+}
+
 // record returns a [part] for each entry of a state's field that is a list, or one part for any other field.
-// previous has the field's parts in the previous state. A command changes only some entries of a list, so the parts
-// of the unchanged entries at the start and the end are reused.
-func record(field reflect.Value, previous []*part) []*part {
-	n := countParts(field)
-	shorter := min(n, len(previous))
+// previousField is that field of the previous state, and previous has its parts. A command changes only some entries
+// of a list, so the parts of the unchanged entries at the start and the end are reused.
+//
+// It compares the two lists themselves, which is several times as fast as visiting the parts. If the previous list
+// has been overwritten, wrong parts may be reused, but the previous state is then reported first.
+func record(field, previousField reflect.Value, previous []*part) []*part {
+	n, m := countParts(field), min(countParts(previousField), len(previous))
+	shorter := min(n, m)
 	head, tail := 0, 0
-	for head < shorter && previous[head].value == partAt(field, head) {
+	for head < shorter && partAt(previousField, head) == partAt(field, head) {
 		head++
 	}
 	if head == n {
 		return previous[:n]
 	}
-	for head+tail < shorter && previous[len(previous)-1-tail].value == partAt(field, n-1-tail) {
+	for head+tail < shorter && partAt(previousField, m-1-tail) == partAt(field, n-1-tail) {
 		tail++
 	}
 	var middle []*part
@@ -77,7 +107,7 @@ func record(field reflect.Value, previous []*part) []*part {
 		v := partAt(field, i)
 		middle = append(middle, &part{value: v, text: textOf(v)})
 	}
-	return slices.Concat(previous[:head], middle, previous[len(previous)-tail:])
+	return slices.Concat(previous[:head], middle, previous[m-tail:m])
 }
 
 func countParts(field reflect.Value) int {
@@ -98,8 +128,15 @@ func partAt(field reflect.Value, i int) reflect.Value {
 // been found, every later call describes that same change.
 func (s *States) Change() string {
 	s.passes++ // This outdates every part's intactIn, so that all parts are read again.
-	for i := 0; i < len(s.watched) && s.change == ""; i++ {
-		old := s.watched[i]
+	s.added = 0
+	s.check(s.watched)
+	return s.change
+}
+
+// check sets s.change to the first change in some states, unless it is already set.
+func (s *States) check(states []watchedState) {
+	for i := 0; i < len(states) && s.change == ""; i++ {
+		old := states[i]
 		contents := reflect.ValueOf(old.state).Elem()
 		for k, parts := range old.fields {
 			if was, now := s.firstDifference(parts, contents.Field(k)); was != now {
@@ -109,7 +146,6 @@ func (s *States) Change() string {
 			}
 		}
 	}
-	return s.change
 }
 
 // firstDifference returns the recorded and the current text of the first part of a field that has changed.

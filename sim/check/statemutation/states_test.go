@@ -72,3 +72,36 @@ func TestStatesNameTheVersionAndThePartThatChanged(t *testing.T) {
 		}
 	}
 }
+
+// A state with thousands of entries is not reread whole each time that old states are forgotten.
+func TestStatesFindAWriteIntoAHugeListBeforeTheyForgetIt(t *testing.T) {
+	var many cluster.PutNodes
+	for i := range 3000 {
+		many.Nodes = append(many.Nodes, cluster.Node{Name: fmt.Sprintf("n%04d", i), Roles: []cluster.Role{cluster.Data}})
+	}
+	for _, c := range []struct {
+		name  string
+		write func(old *cluster.State)
+	}{
+		{"an entry that is replaced at once", func(old *cluster.State) { old.Nodes()[0].Left = true }},
+		{"an entry that stays", func(old *cluster.State) { old.Nodes()[7].Left = true }},
+		{"the list of an old state", func(old *cluster.State) { old.Nodes()[7] = old.Nodes()[8] }},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			var states statemutation.States
+			state, err := cluster.Apply(cluster.Empty(), &many)
+			require.NoError(t, err)
+			states.Add(state)
+			old := state
+			for i := range 130 {
+				state, err = cluster.Apply(state, &cluster.PutNode{Node: many.Nodes[0]})
+				require.NoError(t, err)
+				states.Add(state)
+				if i == 0 {
+					c.write(old)
+				}
+			}
+			require.Contains(t, states.Change(), "field nodes: it was {Name:n000")
+		})
+	}
+}
