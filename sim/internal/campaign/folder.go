@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/campaign/outfile"
 	"github.com/wlmsim/wlmsim/sim/internal/report"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -72,12 +71,12 @@ const maxStoppedEvents = 100_000
 
 // keepHistory writes a run's events. A worker that is killed meanwhile leaves no truncated history.
 func keepHistory(to outfile.Destination, r *result.Result) error {
-	header, events := r.History.Header(r.Name(), r.Seed, r.Profile), r.History.Events()
-	if r.Incomplete && len(events) > maxStoppedEvents {
-		header.Dropped += uint64(len(events) - maxStoppedEvents)
-		events = events[:maxStoppedEvents]
+	header := r.History.Header(r.Name(), r.Seed, r.Profile)
+	if r.Incomplete && header.Events > maxStoppedEvents {
+		header.Dropped += uint64(header.Events - maxStoppedEvents)
+		header.Events = maxStoppedEvents
 	}
-	return to.Fill(func(w io.Writer) error { return history.Write(w, header, events) })
+	return to.Fill(func(w io.Writer) error { return r.History.Write(w, header) })
 }
 
 // KeepResult saves only the result of a run, as after a change of its verdict.
