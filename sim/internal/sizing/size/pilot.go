@@ -1,6 +1,10 @@
 package size
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/wlmsim/wlmsim/sim/internal/player/load"
+)
 
 // pilotSearches is how many searches a run must send for a pilot to be worthwhile. A pilot is a search with fewer
 // seeds, which tells the real search where to begin. With fewer searches, the real search takes only a few seconds
@@ -14,7 +18,12 @@ func (b *bisection) isWorthAPilot(brackets []bracket) bool {
 	if len(brackets) > 1 || hasOtherGoal {
 		return false
 	}
-	return b.variant.runs > 1 && brackets[0].first == 0 && b.sentPerRun >= pilotSearches
+	v := b.variant
+	if v.runs == 1 || brackets[0].first != 0 || b.sentPerRun < pilotSearches {
+		return false
+	}
+	// If the seed cannot matter, each limit is simulated only once anyway.
+	return !load.IgnoresSeed(v.fileOf(b.q, &b.q.candidates[0], v.period), v.down)
 }
 
 // narrowAfterPilot is [bisection.narrow] for one group, but simulates few limits with all seeds.
