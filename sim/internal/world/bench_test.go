@@ -64,6 +64,7 @@ func BenchmarkIdle(b *testing.B) {
 	} {
 		b.Run(name, func(b *testing.B) {
 			wall, r := measured(b, "cluster: "+cluster+"\nsteps: [{at: 10m, expect: true}]\n")
+			require.GreaterOrEqual(b, r.SimulatedSeconds, 600.0)
 			b.ReportMetric(r.SimulatedSeconds*float64(b.N)/wall, "times")
 		})
 	}

@@ -39,3 +39,18 @@ func TestClientSendsEveryRequestAndChecksResponses(t *testing.T) {
 	require.EqualValues(t, 200, requests.Load())
 	require.ErrorContains(t, exchange{"POST /", "{}", `"successful":6`}.repeat(nodes, 1), `want 200 with "successful":6`)
 }
+
+func TestWorkloadFailsIfItsOutputDoesNotMatch(t *testing.T) {
+	for _, c := range []struct {
+		command command
+		fails   bool
+	}{
+		{command{args: []string{"input"}, want: `^7 searches`}, false},
+		{command{args: []string{"input"}, want: `^8 searches`}, true},
+		{command{args: []string{"/dev/null"}, want: `^7 searches`, wantIn: "input"}, false},
+		{command{args: []string{"input"}, wantIn: "missing"}, true},
+	} {
+		_, err := onFile("input", "7 searches", c.command)("cat")
+		require.Equal(t, c.fails, err != nil, "%v: %v", c.command, err)
+	}
+}

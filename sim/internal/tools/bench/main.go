@@ -23,7 +23,7 @@ func main() {
 	chosen := slices.DeleteFunc(workloads(), func(w workload) bool { return !strings.Contains(w.name, *only) })
 	if flag.NArg() != 2 || *rounds < 1 || len(chosen) == 0 {
 		fmt.Fprintln(os.Stderr,
-			"usage: bench [-rounds 1 or more] [-only idle|load|live|steps|validate|lost|seeds|explore] BASELINE CURRENT")
+			"usage: bench [-rounds 1 or more] [-only idle|load|live|steps|validate|lost|seeds|explore|indices|size|output] BASELINE CURRENT")
 		os.Exit(2)
 	}
 	if err := compare(os.Stdout, chosen, [2]string(flag.Args()), *rounds); err != nil {

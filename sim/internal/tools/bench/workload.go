@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -20,17 +21,17 @@ type workload struct {
 // workloads returns all workloads. Those with many nodes, steps or users come in several sizes, which reveals code
 // that is worse than linear: its rate per second falls as the size grows.
 func workloads() []workload {
-	return []workload{
+	return append([]workload{
 		idleCluster(15), idleCluster(50), idleCluster(150),
 		{"load: 15 nodes, 12 shards, 100 searches/s for 1m", 6000, onScenario("run", busyCluster)},
 		{fmt.Sprintf("live: 3 nodes, 6 shards, %d searches", liveSearches), liveSearches, measureLive},
 		{"live ceiling: bare net/http, the same bytes", liveSearches, measureCeiling},
 		manySteps(200), manySteps(2000),
 		manyUsers(5000), manyUsers(50_000),
-		{"lost releases: 2,000 shared permits behind a partition", 15_000, onScenario("run", lostReleases, "--jobs", "0")},
+		{"lost releases: a partition beside 2,000 shared permits", 15_000, onScenario("run", lostReleases, "--jobs", "0")},
 		{"seeds: 200 of a limit during the lag", 200, onScenario("run", limitDuringLag, "--seeds", "1..200")},
 		{"explore: the lag race of three nodes", 1, onScenario("explore", lagRace)},
-	}
+	}, largeInputs()...)
 }
 
 const busyCluster = `
@@ -40,12 +41,16 @@ expect: [load.l.served > 5700]
 `
 
 // lostReleases is a scenario in which a partition drops many of the messages that release shared permits. It
-// becomes slow if any code visits all permits of the bucket's owner for each dropped message.
+// becomes slow if any code visits all permits of the bucket's owner for each dropped message. With OpenSearch's failure
+// detection, the releases would arrive once the partition ends.
 const lostReleases = `
-cluster: {managers: 1, data: 2, coordinators: 1, workers: 3000, indices: {logs: {shards: 1, replicas: 1}}}
+cluster:
+  {managers: 1, data: 2, coordinators: 1, workers: 3000, failure_detection: fast, indices: {logs: {shards: 1, replicas: 1}}}
 groups: {g: {shared_limit: 3000}}
 load: {web: {group: g, via: c1, rate: 500/s, takes: 4s, for: 30s}}
-steps: [{at: 6s, link: [c1, owner of g], loss: 1, for: 20s}]
+steps:
+  - {at: 6s, link: [c1, owner of g], loss: 1, for: 20s}
+  - {at: 40s, expect: permits.d1.g.shared + permits.d2.g.shared > 500}
 `
 
 // limitDuringLag is scenarios/lag/a-new-limit-holds-at-any-moment-of-the-lag.yaml of 0.8.0, and lagRace is
@@ -82,7 +87,10 @@ expect:
 )
 
 func idleCluster(nodes int) workload {
-	text := fmt.Sprintf("cluster: {managers: 3, data: %d}\nsteps: [{at: 30s, search: a, expect: 200}]\n", nodes-3)
+	text := fmt.Sprintf(`
+cluster: {managers: 3, data: %d, failure_detection: opensearch}
+steps: [{at: 30s, search: a, expect: 200}]
+expect: [state.d1.members == %d]`, nodes-3, nodes)
 	return workload{fmt.Sprintf("idle: %d nodes for 30s", nodes), nodes, onScenario("run", text)}
 }
 
@@ -104,23 +112,65 @@ func manyUsers(n int) workload {
 
 // onScenario measures a subcommand on a scenario file, from its start to its exit.
 func onScenario(subcommand, text string, flags ...string) func(binary string) (cost, error) {
-	return func(binary string) (cost, error) {
+	return onFile("bench.yaml", text, command{args: append([]string{subcommand, "bench.yaml"}, flags...)})
+}
+
+// command is one call of a binary.
+type command struct {
+	args []string
+	// want is a regular expression that must match the output, or the file named wantIn. It shows that the command
+	// has done the work that is being measured. It is "" if the exit code shows that, as for a file with expectations.
+	want, wantIn string
+}
+
+// onFile runs commands in a directory that has one file, and measures the last command.
+func onFile(name, text string, commands ...command) func(binary string) (cost, error) {
+	return func(binary string) (last cost, err error) {
 		dir, err := os.MkdirTemp("", "wlmsim-bench")
 		if err != nil {
 			return cost{}, err
 		}
 		defer os.RemoveAll(dir)
-		path := filepath.Join(dir, "bench.yaml")
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			return cost{}, err
 		}
-		c := untunedCommand(binary, append([]string{subcommand, path}, flags...)...)
-		start := time.Now()
-		if output, err := c.CombinedOutput(); err != nil {
-			return cost{}, fmt.Errorf("%w\n%s", err, output)
+		for _, c := range commands {
+			last, err = c.measure(binary, dir)
+			if err != nil {
+				return cost{}, err
+			}
 		}
-		return costOf(c, time.Since(start)), nil
+		return last, nil
 	}
+}
+
+func (c command) measure(binary, dir string) (cost, error) {
+	if strings.ContainsRune(binary, filepath.Separator) {
+		absolute, err := filepath.Abs(binary)
+		if err != nil {
+			return cost{}, err
+		}
+		binary = absolute
+	}
+	process := untunedCommand(binary, c.args...)
+	process.Dir = dir
+	start := time.Now()
+	output, err := process.CombinedOutput()
+	if err != nil {
+		return cost{}, fmt.Errorf("%w\n%s", err, output)
+	}
+	took := costOf(process, time.Since(start))
+
+	if c.wantIn != "" {
+		output, err = os.ReadFile(filepath.Join(dir, c.wantIn))
+		if err != nil {
+			return cost{}, err
+		}
+	}
+	if !regexp.MustCompile(c.want).Match(output) {
+		return cost{}, fmt.Errorf("the output of %s does not match %q:\n%.2000s", c.args[0], c.want, output)
+	}
+	return took, nil
 }
 
 // untunedCommand returns a command without the variables that configure Go or wlmsim.
