@@ -77,7 +77,10 @@ func TestMediumLogGetsTheSameLimitFromFewerRuns(t *testing.T) {
 			quick := answer(t, row.path, o).Sizing
 
 			require.Equal(t, thorough.Recommended, quick.Recommended)
-			require.Less(t, len(quick.Lines), len(thorough.Lines), "fewer limits are tried")
+			require.NotEqual(t, []string{"1"}, quick.Lines[0].Values, "the search begins at the counted limit")
+			if row.path == withNodes { // Without nodes, the seed matters, so a pilot shortens the thorough table too.
+				require.Less(t, len(quick.Lines), len(thorough.Lines), "fewer limits are tried")
+			}
 			require.Len(t, quick.Lines[0].Loads["requests"], 1, "each limit gets one run")
 			require.Equal(t, 26_000, quick.Lines[0].Loads["requests"][0].Sent, "the log stays whole")
 			require.Contains(t, strings.Join(quick.Brief, " "), "run this again with --down")
