@@ -38,7 +38,9 @@ func TestFirstHitsAreThoseOfASortOfAllHits(t *testing.T) {
 		s.Query = decode("%s", rapid.SampledFrom([]string{`{"match_all": {}}`, `{"term": {"text": "a"}}`}).Draw(t, "query"))
 		if sort := rapid.SampledFrom([]string{"", `"n"`, `{"n": "desc"}`, `"_score"`, `{"_doc": "desc"}`}).Draw(t, "sort"); sort != "" {
 			s.Sort = decode("[%s]", sort)
-			s.After = rapid.SampledFrom([][]any{nil, {decode("2")}}).Draw(t, "after")
+			if sort != `"_score"` { // That is the default order, which takes no search_after.
+				s.After = rapid.SampledFrom([][]any{nil, {decode("2")}}).Draw(t, "after")
+			}
 		}
 		all := found(t, s, views...)
 
