@@ -31,6 +31,9 @@ func TestSequelChecksTheStepWithTheFile(t *testing.T) {
 	require.Equal(t, "late", g.File().Steps[1].PutGroup.Name)
 	require.Len(t, f.Steps, 1, "the file itself does not change")
 
+	require.True(t, g.DefinesGroup("late"))
+	require.False(t, g.DefinesGroup("two"), "that is a search")
+
 	ended := extended(t, g, 2*time.Second, "end: one", "search: three")
 	require.NotNil(t, ended.Step("three"))
 	require.Nil(t, g.Step("three"), "an earlier sequel does not change")

@@ -31,6 +31,9 @@ func repeatedCalls() []repeatedCall {
 			c.Search(simtest.Search{ID: id, Group: "g"}).Wait()
 			c.Expect(scenario.Expression(id + ".status == 200"))
 		}},
+		{"PutGroup", func(t testing.TB, c *simtest.Cluster, _ string) {
+			require.Equal(t, 200, c.PutGroup("m1", simtest.Group{Name: "g", NodeLimit: 3}).Wait().Status)
+		}},
 		{"Pause", func(_ testing.TB, c *simtest.Cluster, _ string) {
 			fault := c.Pause("d1")
 			time.Sleep(10 * time.Millisecond)
