@@ -21,6 +21,8 @@ func TestExpectKnowsTheIDOfASearch(t *testing.T) {
 		c.Search(simtest.Search{ID: "m1"}).Wait()
 		c.Search(simtest.Search{ID: "state"}).Wait()
 		c.Expect("state.d1.leader == m1", "m1 == 200")
+		c.PutGroup("m1", simtest.Group{Name: "two words", NodeLimit: 1}).Wait()
+		c.Expect(`state.d1.leader == m1 and stats.m1["two words"].total_throttled == 0`)
 
 		c.Expect("one == 429")
 	})
