@@ -11,20 +11,19 @@ import (
 // from the limit 1, and its table then shows more limits.
 const pilotSearches = 5000
 
-// isWorthAPilot reports whether a pilot should go before the search that begins with these brackets. The result must
-// not depend on where that search begins. So there must be only one group, and only goals on throttled searches.
-func (b *bisection) isWorthAPilot(brackets []bracket) bool {
-	hasOtherGoal := b.q.goals.any(func(g goal) bool { return !g.boundsThrottling() })
-	if len(brackets) > 1 || hasOtherGoal {
-		return false
-	}
-	v := b.variant
-	if v.runs == 1 || brackets[0].first != 0 || b.sentPerRun < pilotSearches {
+// isWorthAPilot reports whether a pilot should go before a search from the bottom, under the circumstances of v. The
+// result must not depend on where that search begins. So there must be only one group, and only goals on throttled
+// searches.
+func (q *Question) isWorthAPilot(v variant, sentPerRun int) bool {
+	if len(q.axes) > 1 || !q.goals.onlyThrottling() || v.runs == 1 || sentPerRun < pilotSearches {
 		return false
 	}
 	// If the seed cannot matter, each limit is simulated only once anyway.
-	return !load.IgnoresSeed(v.fileOf(b.q, &b.q.candidates[0], v.period), v.down)
+	return !load.IgnoresSeed(v.fileOf(q, &q.candidates[0], v.period), v.down)
 }
+
+// pilotRuns returns how many runs a pilot gives each limit, if the real search gives it the given number.
+func pilotRuns(runs int) int { return max(1, runs/10) }
 
 // narrowAfterPilot is [bisection.narrow] for one group, but simulates few limits with all seeds.
 func (b *bisection) narrowAfterPilot(brackets []bracket) error {
@@ -52,7 +51,7 @@ func (b *bisection) narrowAfterPilot(brackets []bracket) error {
 // only that limit and a few next to it then need the full number of runs.
 func (s *limitSearch) aimAtPilot(brackets []bracket, v variant) error {
 	pilot := &bisection{limitSearch: s, variant: v}
-	pilot.variant.runs = max(1, v.runs/10)
+	pilot.variant.runs = pilotRuns(v.runs)
 	guesses := slices.Clone(brackets)
 	if err := pilot.narrow(guesses); err != nil {
 		return err

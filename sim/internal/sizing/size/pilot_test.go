@@ -43,6 +43,22 @@ load: {web: {group: g, via: d1, rate: 100/s, takes: {mean: %dms}, for: 55s%s}}`,
 	}
 }
 
+func TestProgressEstimateAllowsForAPilot(t *testing.T) {
+	testenv.Slow(t)
+	path := writeFile(t, `
+cluster: {managers: 1, data: 1, workers: 100}
+groups: {g: {node_limit: none}}
+load: {web: {group: g, via: d1, rate: 100/s, takes: {mean: 50ms}, for: 55s}}`)
+	options := goal("web.throttled < 2%")
+	options.Runs = 10
+	q, err := size.Read(path, options)
+	require.NoError(t, err)
+	done := 0
+	_, err = q.Answer(t.Context(), 2, func() { done++ })
+	require.NoError(t, err)
+	require.InEpsilon(t, done, q.Runs(), 0.4)
+}
+
 // With one worker, these limits need three batches. With twenty workers, they need one.
 func TestBatchesDoNotChangeTheTable(t *testing.T) {
 	path := writeFile(t, `

@@ -13,21 +13,30 @@ import (
 const (
 	maxRuns     = 100_000
 	maxSearches = 5_000_000_000
-	// maxTallies bounds the number of per-load and per-user results, which stay in memory until all runs end.
+	// maxTallies bounds the number of per-load and per-user results. Those of loads stay in memory until all runs end.
 	maxTallies = 5_000_000
 )
 
 // Runs estimates how many simulations [Question.Answer] will run, for a progress display. The real
 // number can be larger if the needed limit turns out to be high.
 func (q *Question) Runs() int {
-	candidates := len(q.candidates)
+	runsOfSearch := func(perLimit int) int { return (len(q.candidates) - 1) * perLimit }
 	if q.bisect {
-		candidates = 9 // A binary search tries about this many limits if the result is at most 16.
+		const limits = 8           // A binary search tries about this many limits if the result is at most 16.
+		const limitsAfterPilot = 3 // These are the result and its two neighbors.
+		hasPilot := q.isWorthAPilot(variant{sample: q.sample, down: q.options.Down}, q.expectedSearches())
+		runsOfSearch = func(perLimit int) int {
+			if hasPilot && perLimit > 1 {
+				return limits*pilotRuns(perLimit) + limitsAfterPilot*perLimit
+			}
+			return limits * perLimit
+		}
 	}
-	runs := candidates * q.sample.runs
+
+	runs := runsOfSearch(q.sample.runs) + q.sample.runs // The table also has a row without a limit.
 	if len(q.goals) > 0 {
 		for _, v := range variants(q, q.goals.any(goal.protectsVictim), func(first string) string { return first }) {
-			runs += (candidates - 1) * cmp.Or(v.runs, (q.sample.runs+1)/2)
+			runs += runsOfSearch(cmp.Or(v.runs, (q.sample.runs+1)/2))
 		}
 	}
 	return runs
@@ -46,6 +55,15 @@ func (q *Question) requestsPerRun() (most float64) {
 		most = max(most, c.file.EstimatedRequests())
 	}
 	return most
+}
+
+// expectedSearches is like [Question.requestsPerRun], but also counts the searches of traces.
+func (q *Question) expectedSearches() int {
+	searches := int(q.requestsPerRun())
+	for _, l := range q.file.Load {
+		searches += len(q.file.Trace(l.Name))
+	}
+	return searches
 }
 
 // checkWork returns an error if the simulations would take too much time or memory.
