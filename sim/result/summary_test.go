@@ -24,7 +24,7 @@ func TestTheSummarySaysWhatHappened(t *testing.T) {
 	}
 	errors := result.Searches{Sent: 50, Served: 9, Refused: 1, Failed: 40}
 	race := func() *result.Exploration {
-		return &result.Exploration{Schedules: 4000, Complete: true, Outcomes: []result.Outcome{{Schedules: 3998}, {Schedules: 2, Forbidden: true}}}
+		return &result.Exploration{Schedules: 4000, Complete: true, Outcomes: []result.Outcome{{Schedules: 3998}, {Schedules: 2, Forbidden: true, Schedule: "x y"}}}
 	}
 	loads := map[string]result.Searches{"quiet": {Sent: 1200, Served: 1200}, "noisy": {Sent: 20, Served: 5, Refused: 15}}
 	for _, row := range []struct {
@@ -37,6 +37,8 @@ func TestTheSummarySaysWhatHappened(t *testing.T) {
 		{"p99 latency of a is 7s, expected < 5s", result.Result{}, []result.Check{one(check.Failed, "expect load.a.latency.p99 < 5s", "expectation failed: load.a.latency.p99 is 7s, expected < 5s", "")}},
 		{"a user name leaves its node", result.Result{}, []result.Check{one(check.Failed, "principal_stays", "…", "")}},
 		{"a throttled search is counted against the wrong group, in 2 of 4,000 schedules", result.Result{Exploration: race()}, []result.Check{bug, forbidden}},
+		// The two forbidden schedules are not those in which the first check fails.
+		{"a is 7, expected < 5; 1 more check failed", result.Result{Exploration: race()}, []result.Check{failed, forbidden}},
 		{"expected failure: a throttled search is counted against the wrong group", result.Result{}, []result.Check{bug}},
 		{"expected failure: a is 429, expected 200", result.Result{}, []result.Check{fails}},
 		{"known bug reproduced: " + merged + splits, result.Result{}, []result.Check{known("buckets_distinct", commas), fails}},
