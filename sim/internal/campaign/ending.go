@@ -27,6 +27,9 @@ type ending struct {
 // busy matches a goroutine of the simulation that is not blocked.
 var busy = regexp.MustCompile(`(?m)^goroutine .*\[runn(ing|able).*synctest bubble`)
 
+// starting matches a main goroutine that is not blocked. Go locks it to its thread while packages are initialized.
+var starting = regexp.MustCompile(`(?m)^goroutine 1 .*\[runn(ing|able), locked to thread`)
+
 // tooSlow reports whether the process was still working at its timeout, as opposed to being blocked.
 func (e *ending) tooSlow() bool {
 	return e.timeout != nil && (e.timeout.advancing || busy.Match(e.noise.Bytes()))

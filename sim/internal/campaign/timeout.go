@@ -58,6 +58,8 @@ func (t *timeout) describe(dump string) (summary, details string) {
 		return fmt.Sprintf("%s: at this speed, --timeout %v would do", text, t.suggestion()), ""
 	case t.advancing:
 		return fmt.Sprintf("%s: try --timeout %v", text, t.suggestion()), ""
+	case at == 0 && end == 0 && starting.MatchString(dump):
+		return text + ", before the run had reported any progress: raise --timeout", blocked(dump)
 	case strings.TrimSpace(dump) == "":
 		return text + ": the run was blocked", ""
 	case busy.MatchString(dump):
