@@ -37,7 +37,7 @@ func (f *sizeFigures) addAxes(s *result.Sizing) {
 
 	goal := goalOf(s, f.Names[0], outcome.Metrics.Throttled.Name, exactPercent)
 	if goal != nil {
-		mostThrottled = min(max(mostThrottled, 1.3*goal.Bound), 4*goal.Bound)
+		mostThrottled = min(max(mostThrottled, 1.3*goal.Bound), 4*goal.Bound, 1)
 		for i, line := range f.Lines {
 			f.Lines[i].Misses = line.Throttled.Share >= goal.Bound && !s.Lines[i].Meets
 		}
