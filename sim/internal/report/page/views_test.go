@@ -78,3 +78,9 @@ func TestEntriesWithOneTitleNameOnlyWhatTellsThemApart(t *testing.T) {
 		"expect a; line 1", "expect a; line 2", "expect b; profile 3.10", "expect c; ", "expect b; profile reviewed",
 	}, titles)
 }
+
+func TestSizingSaysNothingAboutALogUnlessItHasRecordedWhetherItHadOne(t *testing.T) {
+	require.Equal(t, "(as logged)", remarkOnBest(&result.Sizing{Kind: "range", FromLog: new(true)}))
+	require.Equal(t, "(as assumed)", remarkOnBest(&result.Sizing{Kind: "range", FromLog: new(false)}))
+	require.Equal(t, "(for the file as it is)", remarkOnBest(&result.Sizing{Kind: "range"}))
+}
