@@ -105,7 +105,7 @@ func newEntry(e *triage.Entry, runs []*result.Result, places map[*result.Result]
 	}
 	if e.Bug != "" {
 		shown.Title, shown.Message = e.BugSentence(), ""
-	} else if e.Check.Name == triage.ProcessCheck { // The summary of the first run may not fit the others.
+	} else if e.Check.Name == triage.ProcessCheck && !sharesSummary(e) {
 		shown.Title = "the run did not finish" + e.Label()
 	}
 	for _, bug := range e.Bugs {
@@ -121,6 +121,14 @@ func newEntry(e *triage.Entry, runs []*result.Result, places map[*result.Result]
 		shown.Keys = append(shown.Keys, &drawnKey{Name: k.Name, Text: k.Describe(), Strip: stripOf(k)})
 	}
 	return shown
+}
+
+// sharesSummary reports whether all runs of an entry have the summary of its check. Those of a process check can
+// differ, as by how far each run got before its timeout.
+func sharesSummary(e *triage.Entry) bool {
+	isSame := func(c result.Check) bool { return c.Name == e.Check.Name && c.Summary == e.Check.Summary }
+	lacksIt := func(r *result.Result) bool { return !slices.ContainsFunc(r.Checks, isSame) }
+	return e.Check.Summary != "" && !slices.ContainsFunc(e.Runs, lacksIt)
 }
 
 // addDistinctions gives each entry those of its facts that another entry with the same title lacks. An entry that

@@ -84,3 +84,18 @@ func TestSizingSaysNothingAboutALogUnlessItHasRecordedWhetherItHadOne(t *testing
 	require.Equal(t, "(as assumed)", remarkOnBest(&result.Sizing{Kind: "range", FromLog: new(false)}))
 	require.Equal(t, "(for the file as it is)", remarkOnBest(&result.Sizing{Kind: "range"}))
 }
+
+func TestEntryOfUnfinishedRunsHasTheirReasonIfAllShareIt(t *testing.T) {
+	titleOf := func(summaries ...string) string {
+		var runs []*result.Result
+		for seed, summary := range summaries {
+			runs = append(runs, runWith("3.10", uint64(seed), check.Result{Name: "process", Verdict: check.Inconclusive, Summary: summary}))
+		}
+		entries := entriesOf(runs, nil)
+		require.Len(t, entries, 1)
+		return entries[0].Title
+	}
+	require.Equal(t, "the cluster did not start", titleOf("the cluster did not start", "the cluster did not start"))
+	require.Equal(t, "the run did not finish", titleOf("timeout with 1s simulated", "timeout with 2s simulated"))
+	require.Equal(t, "the run did not finish", titleOf("", ""), "an earlier release stored no summary")
+}
