@@ -20,6 +20,7 @@ func TestWaitThatTimesOutNamesThePause(t *testing.T) {
 			})
 			require.Contains(t, r.text.String(), "a fault is in force: m1 paused\n\tthe cluster notices a silent node after about 33 s")
 			require.NotContains(t, r.text.String(), "no step is held")
+			require.NotContains(t, r.text.String(), "context canceled")
 		})
 	}
 }

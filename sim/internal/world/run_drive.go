@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/internal/goruntime/bubble"
+	"github.com/wlmsim/wlmsim/sim/internal/player"
 	"github.com/wlmsim/wlmsim/sim/internal/player/steplog"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -86,6 +87,7 @@ func (w *world) runBody(ended chan<- error) {
 // its expectations are left out, since they may rely on work that the function never did.
 func (w *world) abort(err error) *steplog.Aborted {
 	aborted := &steplog.Aborted{Err: err, Rows: w.player.StepRows(nil)}
+	w.exceededLimit.Store(errors.Is(err, player.ErrTooLong))
 	_, panicked := errors.AsType[*panicError](err)
 	endedByTest := panicked || errors.Is(err, ErrExited)
 	if !endedByTest || w.player.Context().Err() != nil {
@@ -101,6 +103,10 @@ func (w *world) abort(err error) *steplog.Aborted {
 	aborted.Invariants = result.Of(checks)
 	return aborted
 }
+
+// ExceededLimit reports whether the run has given up on the test function, because that has exceeded
+// [Options.Limit]. The function may still be running.
+func (c *Cluster) ExceededLimit() bool { return c.w.exceededLimit.Load() }
 
 // noteOverdue prints where the test function of [Drive] is waiting, when that function takes suspiciously
 // long. It prints nothing if the test has set Options.Limit. The line goes to standard error, because a test's

@@ -67,6 +67,8 @@ type world struct {
 	origin     time.Duration // origin is the timestamp in the history that corresponds to the scenario's time 0.
 	tornDownAt atomic.Int64  // tornDownAt is when the run of [Drive] began to stop its nodes, on the file's clock.
 	early      earlyEnd
+	// exceededLimit is set before the nodes stop; see [Cluster.ExceededLimit].
+	exceededLimit atomic.Bool
 	// Closing abandoned makes a simulated run return at once, and leaves its goroutines behind; see
 	// [earlyEnd].
 	abandoned <-chan struct{}
