@@ -11,7 +11,7 @@ import (
 	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/internal/player/load"
-	"github.com/wlmsim/wlmsim/sim/internal/player/steplog"
+	"github.com/wlmsim/wlmsim/sim/internal/player/observer/steplog"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )

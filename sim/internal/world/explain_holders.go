@@ -4,7 +4,7 @@ import (
 	"sync"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
-	"github.com/wlmsim/wlmsim/sim/internal/player/holders"
+	"github.com/wlmsim/wlmsim/sim/internal/player/observer/holders"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/wlmsim/wlmsim/datanode"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/player"
-	"github.com/wlmsim/wlmsim/sim/internal/player/holders"
+	"github.com/wlmsim/wlmsim/sim/internal/player/observer/holders"
 	"github.com/wlmsim/wlmsim/sim/node"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"

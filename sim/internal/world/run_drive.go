@@ -14,7 +14,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/internal/goruntime/bubble"
 	"github.com/wlmsim/wlmsim/sim/internal/player"
-	"github.com/wlmsim/wlmsim/sim/internal/player/steplog"
+	"github.com/wlmsim/wlmsim/sim/internal/player/observer/steplog"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )

@@ -13,7 +13,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/player"
-	"github.com/wlmsim/wlmsim/sim/internal/player/holders"
+	"github.com/wlmsim/wlmsim/sim/internal/player/observer/holders"
 	"github.com/wlmsim/wlmsim/sim/internal/world/deadlock"
 	"github.com/wlmsim/wlmsim/sim/netsim"
 	"github.com/wlmsim/wlmsim/sim/node"

@@ -132,7 +132,7 @@ func testAttribute(t *testing.T, attribute throttleby.Attribute, example attribu
 		assertChecked(t, write(t, "node_limit: 2, "+by, steps+named(example.keys, "busy")+"}]", "").run(t))
 	})
 	t.Run("explanation", func(t *testing.T) {
-		require.NotEmpty(t, r.Timeline.Explanations, "see sim/internal/player/holders")
+		require.NotEmpty(t, r.Timeline.Explanations, "see sim/internal/player/observer/holders")
 		assert.Contains(t, r.Timeline.Explanations[0].Description, attribute.Noun[1:]+` "busy" reached the limit of group "g" on m1`,
 			"see Player.TrackHolders and Principals.of")
 	})

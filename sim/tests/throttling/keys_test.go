@@ -127,8 +127,8 @@ func testKey(t *testing.T, key string, example keyExample) {
 			"see probe.Values, which reportStep in coordinator/search.go fills, and Player.SawStep")
 	})
 	t.Run("explanation", func(t *testing.T) {
-		require.NotEmpty(t, with.Timeline.Explanations, "see sim/internal/player/holders")
-		assert.Regexp(t, showsValue, with.Timeline.Explanations[0].Description, "see sim/internal/player/holders")
+		require.NotEmpty(t, with.Timeline.Explanations, "see sim/internal/player/observer/holders")
+		assert.Regexp(t, showsValue, with.Timeline.Explanations[0].Description, "see sim/internal/player/observer/holders")
 	})
 	t.Run("fast model", func(t *testing.T) { f.assertSameInFastModel(t, with) })
 	t.Run("size", func(t *testing.T) { f.assertSameInSize(t, with, member) })
@@ -147,7 +147,7 @@ func testKey(t *testing.T, key string, example keyExample) {
 
 	ofSteps := write(t, group, keySteps, "").run(t)
 	t.Run("step rows", func(t *testing.T) {
-		assert.Regexp(t, showsValue, strings.Join(ofSteps.StepRows[0].Results, "; "), "see sim/internal/player/steplog")
+		assert.Regexp(t, showsValue, strings.Join(ofSteps.StepRows[0].Results, "; "), "see sim/internal/player/observer/steplog")
 	})
 	t.Run("disconnect", func(t *testing.T) {
 		events := slices.DeleteFunc(ofSteps.History.Events(), func(e history.Event) bool { return e.Search != "left" })

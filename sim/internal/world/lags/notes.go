@@ -10,7 +10,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/internal/scenariotime"
-	"github.com/wlmsim/wlmsim/sim/internal/player/steplog"
+	"github.com/wlmsim/wlmsim/sim/internal/player/observer/steplog"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
