@@ -31,24 +31,24 @@ type agenda struct {
 func (p *Player) planSteps() {
 	p.agenda = agenda{
 		after:     map[string][]int{},
-		end:       load.End(p.script.file),
-		started:   make([]int, len(p.script.file.Steps)),
+		end:       load.End(p.script.File),
+		started:   make([]int, len(p.script.File.Steps)),
 		timetable: &p.timetable,
 	}
 	a := &p.agenda
-	for i := range p.script.file.Steps {
-		if before := p.script.file.Steps[i].After; before != "" {
+	for i := range p.script.File.Steps {
+		if before := p.script.File.Steps[i].After; before != "" {
 			a.after[before] = append(a.after[before], i)
 		} else {
-			a.add(i, &p.script.file.Steps[i], 0)
+			a.add(i, &p.script.File.Steps[i], 0)
 		}
 	}
 
 	// Track the end of each step that another step waits for with "after".
 	p.awaited.over = make(chan string, len(a.after))
 	p.awaited.left = map[string]int{}
-	for i := range p.script.file.Steps {
-		if s := &p.script.file.Steps[i]; a.after[s.ID()] != nil {
+	for i := range p.script.File.Steps {
+		if s := &p.script.File.Steps[i]; a.after[s.ID()] != nil {
 			p.awaited.left[s.ID()] = 0
 			// A step has ended when its count in awaited.left drops to 0. A request counts until its
 			// response arrives. A repeated fault counts each repetition that has yet to start;
@@ -71,7 +71,7 @@ func (p *Player) scheduleAfter(id string) {
 	// Read the clock only once. The wall clock moves on, and steps with the same "at" must get the same time.
 	endedAt := p.Now()
 	for _, number := range a.after[id] {
-		s := &p.script.file.Steps[number]
+		s := &p.script.File.Steps[number]
 		if s.End != nil && slices.ContainsFunc(p.lifted, func(f *Fault) bool { return f.isEndedBy(s.End) }) {
 			p.inconclusive(&s.Action, fmt.Errorf("the step never started: it waits for %s, "+
 				"which has not ended during the fault; end %s at a fixed time", id, s.End.Of))
@@ -87,7 +87,7 @@ func (p *Player) scheduleAfter(id string) {
 // sent. The waiting step can still start, once the responses have arrived.
 func (p *Player) awaitsResponse() bool {
 	for number, started := range p.agenda.started {
-		s := &p.script.file.Steps[number]
+		s := &p.script.File.Steps[number]
 		if s.Answered() && started == max(s.Times, 1) && p.agenda.after[s.ID()] != nil {
 			return true
 		}

@@ -44,7 +44,7 @@ func (p *Player) reportCoarseTimes(loads map[string]scenario.LoadAnswer) ([]resu
 
 	text := fmt.Sprintf("%s, so its searches were spread at random. Depending on when exactly they came, %d to %d could be throttled. %s",
 		p.describeRounding(), fewest, most, howToLogExactTimes)
-	f := p.script.file
+	f := p.script.File
 	line := f.Line("load." + p.coarseTimes.Load.Name + ".trace")
 	expects := len(f.Expect) > 0 || slices.ContainsFunc(f.Steps, func(s scenario.Step) bool { return len(s.Expect) > 0 })
 	if p.coarseTimes.InBursts && !expects {

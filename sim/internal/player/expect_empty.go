@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/player/script"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -40,9 +41,9 @@ func (l *Ledger) noteIfIdle(spec *scenario.Load, counts scenario.LoadAnswer, too
 	defer l.mu.Unlock()
 
 	all := l.expressionsLocked()
-	errorsAreRead := slices.ContainsFunc(fieldsOfErrors, func(field string) bool { return reads(all, "load."+spec.Name+"."+field) })
+	errorsAreRead := slices.ContainsFunc(fieldsOfErrors, func(field string) bool { return script.Reads(all, "load."+spec.Name+"."+field) })
 	switch {
-	case spec.AllowNoEffect || l.script.file.AllowsNoEffect():
+	case spec.AllowNoEffect || l.script.File.AllowsNoEffect():
 	case counts.Sent == 0:
 		l.idleLoads = append(l.idleLoads, idleLoad{spec.Name, "it sent no search"})
 	case tooEarly:

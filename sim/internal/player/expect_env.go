@@ -20,7 +20,7 @@ func (p *Player) loadMetrics(read func(*load.Tally) scenario.LoadAnswer) map[str
 	all := map[string]scenario.LoadAnswer{}
 	for i, l := range p.loads {
 		l.CountSent(p.Now())
-		all[p.script.file.Load[i].Name] = read(&l.Tally)
+		all[p.script.File.Load[i].Name] = read(&l.Tally)
 	}
 	return all
 }

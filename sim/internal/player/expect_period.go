@@ -6,13 +6,14 @@ import (
 	"sync"
 
 	"github.com/wlmsim/wlmsim/sim/internal/player/load"
+	"github.com/wlmsim/wlmsim/sim/internal/player/script"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // latenciesReadBy returns which latency metrics of a load any of the expressions reads, so that the others need
 // not be computed.
 func latenciesReadBy(programs []*scenario.Program) load.Latencies {
-	return load.Latencies{Served: reads(programs, "latency"), All: reads(programs, "latency_all")}
+	return load.Latencies{Served: script.Reads(programs, "latency"), All: script.Reads(programs, "latency_all")}
 }
 
 // periodReader returns a [scenario.Env.Period] for the present moment. It serves expressions such as
@@ -29,7 +30,7 @@ func (p *Player) periodReader(want load.Latencies) func(string, scenario.Period)
 		for _, id := range period.During {
 			spans = intersection(spans, spansOf(p.changes.list(), id))
 		}
-		index := slices.IndexFunc(p.script.file.Load, func(l scenario.Load) bool { return l.Name == name })
+		index := slices.IndexFunc(p.script.File.Load, func(l scenario.Load) bool { return l.Name == name })
 		metrics := p.loads[index].Log.Metrics(p.Now(), spans, want)
 		counted.Store(key, metrics)
 		return metrics

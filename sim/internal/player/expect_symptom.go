@@ -31,7 +31,7 @@ var (
 // returns nil in an exploration. The parts name no request and no load, because one outage hits different searches
 // with each seed, and should still count as the same failure.
 func (p *Player) symptomsOf(e evaluation, vars map[string]any) []string {
-	if p.script.explored || e.Verdict != check.Failed || e.Kind == check.Fails {
+	if p.script.Explored || e.Verdict != check.Failed || e.Kind == check.Fails {
 		return nil
 	}
 	// If the expectation belongs to a request step, vars has the fields of that request's response.
@@ -110,7 +110,7 @@ func (p *Player) periodsReadBy(condition *scenario.Program, load string, vars ma
 		return counted
 	}
 	recording := maps.Clone(vars)
-	recording["load"] = p.script.file.VarsFor(nil, env)["load"]
+	recording["load"] = p.script.File.VarsFor(nil, env)["load"]
 	_, _ = condition.Eval(recording) // The expectation's own evaluation has reported any error.
 	if periods == nil {
 		return []scenario.LoadAnswer{env.Loads[load]}

@@ -10,7 +10,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// skippedFaults tracks the faults that injected nothing in a drawn file (see [Script.AllowCollisions]), for
+// skippedFaults tracks the faults that injected nothing in a drawn file (see [script.Script.AllowCollisions]), for
 // example because their node was already down. Such a fault still ends when it would have ended, so that the steps
 // which wait for it with "after" keep their times. The history, the timeline and the invariants know nothing of
 // it.
@@ -29,7 +29,7 @@ func (p *Player) startOrSkip(at time.Duration, a *scenario.Action) error {
 	before := p.skipped.injections.Load()
 	err := p.startStep(at, a)
 	switch {
-	case a.Lasting() == nil || !p.script.mayCollide[a]:
+	case a.Lasting() == nil || !p.script.MayCollide[a]:
 	case p.skipped.injections.Load() > before:
 		p.skipped.injected.Store(a, true)
 	default:
@@ -73,7 +73,7 @@ func (p *Player) endSkipped(one *Fault) {
 }
 
 // hasInjected reports whether a step with a lasting fault has injected anything so far. That is only recorded in a
-// drawn file (see [Script.AllowCollisions]), so it returns false in any other.
+// drawn file (see [script.Script.AllowCollisions]), so it returns false in any other.
 func (p *Player) hasInjected(a *scenario.Action) bool {
 	injected, due := p.skipped.injected.Load(a)
 	return due && injected.(bool)
@@ -95,12 +95,12 @@ var duringCall = regexp.MustCompile(`\.\s*during\s*\(\s*["']?([^"'()\s]+)`)
 // If so, it also returns c with the verdict "not checked". The fault never injected anything, so its period is
 // empty, and a pass or a failure would say nothing about the cluster.
 func (p *Player) lacksPeriod(c check.Result, e scenario.Expression) (check.Result, bool) {
-	if p.script.mayCollide == nil {
+	if p.script.MayCollide == nil {
 		return c, false
 	}
 	for _, match := range duringCall.FindAllStringSubmatch(string(e), -1) {
 		id := match[1]
-		if injected, due := p.skipped.injected.Load(p.script.byID[id]); due && !injected.(bool) {
+		if injected, due := p.skipped.injected.Load(p.script.ByID[id]); due && !injected.(bool) {
 			c.Verdict, c.Message = check.NotChecked, "fault "+id+" did not start, so it has no period"
 			return c, true
 		}

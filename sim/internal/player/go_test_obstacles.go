@@ -21,7 +21,7 @@ func (p *Player) DescribeObstacles(holds string) string {
 		}
 	}
 	if slices.ContainsFunc(faults, (*Fault).silencesNodes) {
-		timeout := node.FailureDetection(p.script.file.Cluster.FailureDetection).SilenceTimeout()
+		timeout := node.FailureDetection(p.script.File.Cluster.FailureDetection).SilenceTimeout()
 		lines = append(lines, fmt.Sprintf("\tthe cluster notices a silent node after about %.0f s, but a request that was sent "+
 			"to a paused or isolated node can wait until the fault ends: end the fault first, or use another node", timeout.Seconds()))
 	}

@@ -21,7 +21,7 @@ func (l *Ledger) Pool(searches []*scenario.Action) {
 // CheckNames returns the names of the checks of an action's own expectations.
 func (l *Ledger) CheckNames(a *scenario.Action) (names []string) {
 	for i := range a.Expect {
-		names = append(names, l.script.byAction[a].check(l.script.file, i).Name)
+		names = append(names, l.script.ByAction[a].Check(l.script.File, i).Name)
 	}
 	return names
 }

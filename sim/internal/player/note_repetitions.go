@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/player/script"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -92,11 +93,11 @@ func repetitionsOf(f *scenario.File) map[*scenario.Action]*repetitions {
 // add counts the response to a request that was sent at the given time. A request does not count as failed if the
 // scenario disconnected its client on purpose, or if one of the step's expectations e asks for that failure. e may
 // be nil.
-func (r *repetitions) add(sent time.Duration, answer any, e *expected) {
+func (r *repetitions) add(sent time.Duration, answer any, e *script.Expected) {
 	fields := scenario.AnswerVars(answer) // Responses have several types, which all have the fields read here.
 	status := fields["status"].(int)
 	disconnected := fields["error"].(scenario.Failure).Reason == gaveUp
-	intended := status == http.StatusOK || disconnected || e.asksForFailure(fields)
+	intended := status == http.StatusOK || disconnected || asksForFailure(e, fields)
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -110,8 +111,8 @@ func (r *repetitions) add(sent time.Duration, answer any, e *expected) {
 
 // asksForFailure reports whether one of the step's expectations checks for the failure that this response has, and
 // is true. An example is "expect: 429" for a throttled search.
-func (e *expected) asksForFailure(response map[string]any) bool {
-	return e != nil && slices.ContainsFunc(e.programs, func(program *scenario.Program) bool {
+func asksForFailure(e *script.Expected, response map[string]any) bool {
+	return e != nil && slices.ContainsFunc(e.Programs, func(program *scenario.Program) bool {
 		holds, err := program.Holds(response)
 		return err == nil && holds && len(program.ExpectedFailures(response, nil)) > 0
 	})
@@ -121,7 +122,7 @@ func (e *expected) asksForFailure(response map[string]any) bool {
 // no note. That is so if it failed on a condition about the status, as many times as f counts, and first in the
 // same repetition.
 func (e *evaluations) reports(f failures) bool {
-	return e.failed == f && reads(e.worst.unmet, "status")
+	return e.failed == f && script.Reads(e.worst.unmet, "status")
 }
 
 // describeFailures lists the failed repetitions by status. It returns "" if there are none, or if one of the
@@ -148,17 +149,17 @@ func (r *repetitions) describeFailures(expectations []evaluations) string {
 // warning, because many scenarios repeat a write during a fault, and intend some repetitions to fail. A step that
 // never took effect needs no note: it has a warning, unless an expectation checks for its failure.
 func (p *Player) repetitionNotes() (notes []result.Warning) {
-	for _, a := range p.script.actions {
+	for _, a := range p.script.Actions {
 		if p.repeated[a] == nil || a.AllowNoEffect || !p.EffectOf(a).WasHit() {
 			continue
 		}
 		p.verdicts.mu.Lock()
-		expectations := slices.Clone(p.verdicts.of[p.script.byAction[a]])
+		expectations := slices.Clone(p.verdicts.of[p.script.ByAction[a]])
 		p.verdicts.mu.Unlock()
 		if text := p.repeated[a].describeFailures(expectations); text != "" {
 			subject := failedRepetitionsOf(a)
 			notes = append(notes, result.Warning{
-				Line: p.lineOf(p.script.paths[a]), Message: subject + ": " + text, Subject: subject, InRows: p.StepLog != nil,
+				Line: p.lineOf(p.script.Paths[a]), Message: subject + ": " + text, Subject: subject, InRows: p.StepLog != nil,
 			})
 		}
 	}

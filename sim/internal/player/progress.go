@@ -43,7 +43,7 @@ func (p *Player) progress() progresstext.Report {
 // awaiting describes what the run is still waiting for after its planned end, such as "12 searches of
 // load web".
 func (p *Player) awaiting() string {
-	f := p.script.file
+	f := p.script.File
 	for i, l := range p.loads {
 		if clients := l.Activity(); clients.BackingOff > 0 && clients.InFlight == 0 {
 			return fmt.Sprintf("load %s to retry at %v", f.Load[i].Name, clients.NextRetry.Round(time.Second))

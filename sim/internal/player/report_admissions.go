@@ -10,6 +10,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/internal/throttlekey"
+	"github.com/wlmsim/wlmsim/sim/internal/player/script"
 	"github.com/wlmsim/wlmsim/sim/internal/searchname"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/wlm"
@@ -98,7 +99,7 @@ func (p *Player) SawStep(e probe.Event) {
 		a.open[id] = append(items, admission{search: e.Search, node: e.Node, began: p.Now(), Met: result.Met{
 			GroupLimit: limit,
 			NotApplied: e.Limit+t.SharedLimit > 0,
-			Monitored:  t.Monitor && p.script.switches.Monitor == wlm.MonitorObserves,
+			Monitored:  t.Monitor && p.script.Switches.Monitor == wlm.MonitorObserves,
 		}})
 	} else if i := slices.IndexFunc(items, func(item admission) bool { return item.search == e.Search }); i >= 0 {
 		if e.Step == probe.Released {
@@ -185,7 +186,7 @@ func (p *Player) reportGroups(r *result.Result) {
 			m.Group = names[m.Group]
 			r.LoadDetails[i].Met = append(r.LoadDetails[i].Met, withDescription(m))
 		}
-		for _, node := range allNodes(p.script.file) {
+		for _, node := range script.AllNodes(p.script.File) {
 			if a.nodes[[2]string{l.Name, node}] {
 				r.LoadDetails[i].Coordinators = append(r.LoadDetails[i].Coordinators, node)
 			}
@@ -233,7 +234,7 @@ func (p *Player) keepAdmissions() {
 	for at := range a.joined {
 		p.joined[nodeAndGroup{at.node, p.IDs.NameOf(at.group)}] = true
 	}
-	if !p.script.ofFile {
+	if !p.script.OfFile {
 		return
 	}
 	for id, all := range a.met {
@@ -253,7 +254,7 @@ func (p *Player) keepAdmissions() {
 func (l *Ledger) Searches() (all []result.ExploredSearch) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, a := range l.script.actions {
+	for _, a := range l.script.Actions {
 		if a.Search == nil {
 			continue
 		}

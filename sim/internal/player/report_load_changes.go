@@ -19,7 +19,7 @@ const rampPeriods = 6
 // stage of its ramp. It leaves out time 0, and the ends after which a new period would show nothing; see
 // [Player.horizonFor]. The argument ofSteps lists the run's faults and configuration changes by start time.
 func (p *Player) loadChanges(ofSteps []change) (all []change) {
-	f := p.script.file
+	f := p.script.File
 	loadsEnd := load.End(f)
 	add := func(kind changeKind, at time.Duration, text string) {
 		if at > 0 {

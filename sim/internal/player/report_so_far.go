@@ -17,7 +17,7 @@ import (
 // ReportSoFar reads no clock and waits for nothing. So it works while the run goes on or hangs, and from
 // outside a simulation.
 func (p *Player) ReportSoFar(r *result.Result, now time.Duration, why string) []check.Result {
-	f := p.script.file
+	f := p.script.File
 	r.Loads = map[string]result.Searches{}
 	tallies := []*load.Tally{&p.Tally}
 	for i, l := range p.loads {
@@ -33,7 +33,7 @@ func (p *Player) ReportSoFar(r *result.Result, now time.Duration, why string) []
 
 	checks := p.stepChecksSoFar(why)
 	for i := range f.Expect {
-		c := p.script.finalCheck(i)
+		c := p.script.FinalCheck(i)
 		c.Verdict, c.Message = check.NotChecked, why
 		checks = append(checks, c)
 	}
@@ -44,15 +44,15 @@ func (p *Player) ReportSoFar(r *result.Result, now time.Duration, why string) []
 // evaluated yet is "not checked", with why as its message. So is the expectation of a repeated step if it has
 // passed so far, but some repetitions are still to come.
 func (p *Player) stepChecksSoFar(why string) []check.Result {
-	f := p.script.file
+	f := p.script.File
 	p.verdicts.mu.Lock()
 	defer p.verdicts.mu.Unlock()
 	checks := slices.Clone(p.verdicts.failed)
 	for number := range f.Steps {
 		step := &f.Steps[number]
-		e := p.script.byAction[&step.Action]
+		e := p.script.ByAction[&step.Action]
 		for i := range step.Expect {
-			c := e.check(f, i)
+			c := e.Check(f, i)
 			c.Verdict, c.Message = check.NotChecked, why
 			if evaluated := p.verdicts.of[e]; evaluated != nil {
 				soFar := &evaluated[i]

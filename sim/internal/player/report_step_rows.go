@@ -34,12 +34,12 @@ func (p *Player) StepRows(r *result.Result) []result.StepRow {
 		// end, and in an unfinished run they may still be active.
 		summary := steplog.Summary{Text: p.rowText(a), NoEffect: finished && !p.EffectOf(a).WasHit()}
 		summary.Unconfirmed = p.EffectOf(a).reasonsSoFar().unconfirmed != ""
-		summary.MayNotStart = p.script.mayCollide[a]
+		summary.MayNotStart = p.script.MayCollide[a]
 		if p.repeated[a] != nil {
 			summary.Subject = failedRepetitionsOf(a)
 		}
 		p.verdicts.mu.Lock()
-		for _, one := range p.verdicts.of[p.script.byAction[a]] {
+		for _, one := range p.verdicts.of[p.script.ByAction[a]] {
 			summary.Expectations = append(summary.Expectations, one.result())
 		}
 		p.verdicts.mu.Unlock()
@@ -53,8 +53,8 @@ func (p *Player) StepRows(r *result.Result) []result.StepRow {
 		return p.StepLog.Rows(ending)
 	}
 
-	for i := range p.script.file.Steps {
-		a := &p.script.file.Steps[i].Action
+	for i := range p.script.File.Steps {
+		a := &p.script.File.Steps[i].Action
 		if _, started := ending.Steps[a]; !started {
 			ending.Unstarted = append(ending.Unstarted, a)
 			ending.Steps[a] = steplog.Summary{Text: p.rowText(a)}
@@ -165,7 +165,7 @@ func (a asInFile) String() string {
 
 // defaultVia returns the node that receives a step's request if the step has no "via".
 func (p *Player) defaultVia() string {
-	if p.script.file.Cluster.Coordinators > 0 {
+	if p.script.File.Cluster.Coordinators > 0 {
 		return "c1"
 	}
 	return "m1"

@@ -12,12 +12,12 @@ import (
 // the expectations among checks that the run has not checked. A run that ended early lists nothing as untried, since
 // it might still have tried it.
 func (p *Player) reportTried(r *result.Result, checks []check.Result) {
-	f := p.script.file
+	f := p.script.File
 	if f.AllowsNoEffect() {
 		return
 	}
 
-	drawn := p.script.mayCollide != nil
+	drawn := p.script.MayCollide != nil
 	for i := range f.Steps {
 		a := &f.Steps[i].Action
 		if len(a.Names()) > 0 { // A step without an action has only expectations.
@@ -39,7 +39,7 @@ func (p *Player) reportTried(r *result.Result, checks []check.Result) {
 // ReportTriedActions stores in r which actions of an exploration have taken effect in some schedule, and lists the
 // others as untried.
 func (l *Ledger) ReportTriedActions(r *result.Result) {
-	f := l.script.file
+	f := l.script.File
 	if f.AllowsNoEffect() {
 		return
 	}
@@ -63,7 +63,7 @@ func (l *Ledger) reportStep(r *result.Result, a *scenario.Action, u result.Untri
 	case u.Message == "":
 		r.Tried = append(r.Tried, u.Name)
 	case !a.AllowNoEffect:
-		u.Line = l.lineOf(l.script.paths[a])
+		u.Line = l.lineOf(l.script.Paths[a])
 		r.Untried = append(r.Untried, u)
 	}
 }
@@ -71,7 +71,7 @@ func (l *Ledger) reportStep(r *result.Result, a *scenario.Action, u result.Untri
 // untriedMessage returns the [result.Untried.Message] of a run's step, or "" if the step counts as tried. step is its
 // [scenario.StepPath].
 func (p *Player) untriedMessage(a *scenario.Action, step string) string {
-	if !p.script.mayCollide[a] {
+	if !p.script.MayCollide[a] {
 		return p.neverTookEffect(a)
 	}
 	if note, _ := p.collisionNote(a, step); note.Subject == scenario.NoEffectSubject(step) {

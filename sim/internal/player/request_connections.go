@@ -115,7 +115,7 @@ func (p *Player) Disconnect(id string) {
 	}
 	for _, c := range p.connections.ofStep(id) {
 		c.cancelClient(disconnection{at: time.Now()})
-		if p.script.explored {
+		if p.script.Explored {
 			c.cancelServer()
 			continue
 		}

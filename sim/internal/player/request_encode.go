@@ -52,13 +52,13 @@ func (p *Player) messageOf(a *scenario.Action) load.Message {
 		return load.Message{
 			Method: http.MethodPut,
 			Path:   "/_cluster/settings",
-			Body:   p.script.cachedText(bodyKey{of: a}, func() string { return load.JSON(body) }),
+			Body:   p.script.CachedText(bodyKey{of: a}, func() string { return load.JSON(body) }),
 		}
 	case a.CreateIndex != nil:
 		return load.Message{
 			Method: http.MethodPut,
 			Path:   "/" + url.PathEscape(a.CreateIndex.Name),
-			Body:   p.script.cachedText(bodyKey{of: a}, func() string { return load.IndexBody(&a.CreateIndex.Index) }),
+			Body:   p.script.CachedText(bodyKey{of: a}, func() string { return load.IndexBody(&a.CreateIndex.Index) }),
 		}
 	case a.DeleteIndex != nil:
 		return load.Message{Method: http.MethodDelete, Path: "/" + url.PathEscape(a.DeleteIndex.Name)}

@@ -49,7 +49,7 @@ type exchange struct {
 
 func (p *Player) newExchange(n Node) exchange {
 	x := exchange{sent: time.Now(), arrival: time.Now(), node: n.Name()}
-	if !p.script.explored {
+	if !p.script.Explored {
 		x.arrival, x.back = p.links.send(x.node)
 	}
 	return x

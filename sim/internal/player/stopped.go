@@ -31,5 +31,5 @@ func (p *Player) MarkStopped(at time.Duration) {
 func (p *Player) Stopped() bool {
 	// Skip the atomic load when schedules are explored. MarkStopped is never called then, and one more atomic
 	// operation would change the schedules.
-	return !p.script.explored && p.stopped.Load() != nil
+	return !p.script.Explored && p.stopped.Load() != nil
 }

@@ -8,6 +8,7 @@ import (
 	"sort"
 	"sync"
 
+	"github.com/wlmsim/wlmsim/sim/internal/player/script"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -113,16 +114,16 @@ func (p *Player) ResolveReceipts() {
 // is, the later write was applied to, or built from, a cluster state that did not reflect the earlier write yet.
 // The order of two equal writes is ignored, unless only one of them was found invalid.
 func (o *writeOrder) overtaken() (steps []*scenario.Action) {
-	byTarget := map[target][]placedWrite{} // Each list is sorted by placedWrite.after.
+	byTarget := map[script.Target][]placedWrite{} // Each list is sorted by placedWrite.after.
 	for _, returned := range o.inStepOrder() {
-		t := targetOf(returned.step)
+		t := script.TargetOf(returned.step)
 		earlier := byTarget[t]
 		w := returned.placeAfter(earlier)
 		for _, e := range slices.Backward(earlier) {
 			if e.after <= w.before {
 				break
 			}
-			interchangeable := e.invalid == w.invalid && sameWrite(e.step, w.step)
+			interchangeable := e.invalid == w.invalid && script.SameWrite(e.step, w.step)
 			if !interchangeable && !slices.Contains(steps, e.step) {
 				steps = append(steps, e.step)
 			}

@@ -2,12 +2,12 @@ package player
 
 import (
 	"cmp"
-	"reflect"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/sim/internal/player/script"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -42,7 +42,7 @@ type pendingWrites struct {
 	builder *writeBuilder
 
 	mu       sync.Mutex
-	byTarget map[target][]*write // in the order of their steps
+	byTarget map[script.Target][]*write // in the order of their steps
 	started  int
 	sentLate int // number of requests that were sent after a wait
 	// revision changes whenever a write is sent or decided; see [pendingWrites.tryToSend].
@@ -51,7 +51,7 @@ type pendingWrites struct {
 
 // add registers a step that changes a group or a rule and begins now, and returns its write.
 func (p *pendingWrites) add(a *scenario.Action) *write {
-	t := targetOf(a)
+	t := script.TargetOf(a)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.started++
@@ -67,14 +67,14 @@ func (p *pendingWrites) add(a *scenario.Action) *write {
 }
 
 // beforeLocked returns the undecided writes to a target whose steps precede that of w.
-func (p *pendingWrites) beforeLocked(w *write, t target) []*write {
+func (p *pendingWrites) beforeLocked(w *write, t script.Target) []*write {
 	list := p.byTarget[t]
 	end, _ := slices.BinarySearchFunc(list, w, func(a, b *write) int { return cmp.Compare(a.number, b.number) })
 	return list[:end]
 }
 
 // removeLocked forgets those writes to the target t for which decided returns true.
-func (p *pendingWrites) removeLocked(t target, decided func(*write) bool) {
+func (p *pendingWrites) removeLocked(t script.Target, decided func(*write) bool) {
 	before := len(p.byTarget[t])
 	p.byTarget[t] = slices.DeleteFunc(p.byTarget[t], decided)
 	p.revision += before - len(p.byTarget[t])
@@ -85,7 +85,7 @@ func (p *pendingWrites) removeLocked(t target, decided func(*write) bool) {
 
 // reopen records that w's request got an error, and that w will be sent again in another [groupForm].
 func (p *pendingWrites) reopen(w *write) {
-	t := targetOf(w.step)
+	t := script.TargetOf(w.step)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	w.sent = nil
@@ -105,7 +105,7 @@ func (p *pendingWrites) finish(w *write, outcome writeOutcome) {
 		w.abandoned = true
 		return
 	}
-	p.removeLocked(targetOf(w.step), func(e *write) bool {
+	p.removeLocked(script.TargetOf(w.step), func(e *write) bool {
 		superseded := outcome == writeSucceeded && e.abandoned && e.number < w.number
 		return e == w || superseded
 	})
@@ -158,7 +158,7 @@ func (w *write) worthWaitingFor(cutoff time.Time) bool { return !w.abandoned && 
 func (p *pendingWrites) tryToSendLocked(
 	w *write, state *cluster.State, cutoff time.Time, correction groupForm,
 ) *writeRequest {
-	t := targetOf(w.step)
+	t := script.TargetOf(w.step)
 	earlier := p.undecidedLocked(w, t, state)
 	r := p.builder.requestOf(w.step, state, correction, earlier)
 	holdsBack := func(e *write) bool { return e.worthWaitingFor(cutoff) && e.holdsBack(w, r) }
@@ -188,7 +188,7 @@ func (p *pendingWrites) tryToSendLocked(
 // is committed long before its response arrives. If the target has changed since the write's request was built,
 // that proves the commit, provided that no other write to the target was in flight. Finding the write's values in
 // the state would prove nothing, because an earlier repetition of the step has the same values.
-func (p *pendingWrites) undecidedLocked(w *write, t target, state *cluster.State) []*write {
+func (p *pendingWrites) undecidedLocked(w *write, t script.Target, state *cluster.State) []*write {
 	p.removeLocked(t, func(e *write) bool {
 		return e.sent != nil && !e.overlapped && p.builder.hasChanged(t, e.sent.base, state)
 	})
@@ -218,7 +218,7 @@ func (w *write) holdsBack(later *write, r *writeRequest) bool {
 	wouldOvertake := w.sent.mayNeedCorrection || (w.sent.isCorrection && isRecent) || w.waited
 	// If the later write's form depends on w's outcome, a short wait for w's commit saves sending it twice.
 	savesCorrection := r.mayNeedCorrection && isRecent
-	return (copies || wouldOvertake || savesCorrection) && !sameWrite(w.step, later.step)
+	return (copies || wouldOvertake || savesCorrection) && !script.SameWrite(w.step, later.step)
 }
 
 // awaitsOtherTargetLocked reports whether w must wait for an earlier write to another group or rule. There are two
@@ -229,7 +229,7 @@ func (w *write) holdsBack(later *write, r *writeRequest) bool {
 func (p *pendingWrites) awaitsOtherTargetLocked(w *write, state *cluster.State, cutoff time.Time) bool {
 	if put := w.step.PutRule; put != nil {
 		recreates := func(e *write) bool { return e.recreates && e.worthWaitingFor(cutoff) }
-		return slices.ContainsFunc(p.undecidedLocked(w, target{group: put.Group}, state), recreates)
+		return slices.ContainsFunc(p.undecidedLocked(w, script.Target{Group: put.Group}, state), recreates)
 	}
 	if w.step.DeleteGroup == nil {
 		return false
@@ -238,11 +238,11 @@ func (p *pendingWrites) awaitsOtherTargetLocked(w *write, state *cluster.State, 
 	delayed := func(e *write) bool { return e.waited && e.worthWaitingFor(cutoff) }
 	namesGroup := func(e *write) bool { return e.step.PutRule != nil && e.step.PutRule.Group == group }
 	for t := range p.byTarget {
-		if t.rule == "" || p.file.RemoteOf(t.rule) != p.file.RemoteOf(group) {
+		if t.Rule == "" || p.file.RemoteOf(t.Rule) != p.file.RemoteOf(group) {
 			continue
 		}
 		earlier := p.undecidedLocked(w, t, state)
-		rule := p.builder.ruleNamed(state, t.rule)
+		rule := p.builder.ruleNamed(state, t.Rule)
 		inGroup := rule != nil && rule.WorkloadGroup == p.ids.Group(group)
 		if slices.ContainsFunc(earlier, delayed) && (inGroup || slices.ContainsFunc(earlier, namesGroup)) {
 			return true
@@ -256,7 +256,7 @@ func (p *pendingWrites) awaitsOtherTargetLocked(w *write, state *cluster.State, 
 // of the other steps.
 func (p *pendingWrites) obstacleToRuleLocked(w *write, state *cluster.State) string {
 	if put := w.step.PutRule; put != nil && state.GroupNamed(put.Group) == nil {
-		earlier := p.beforeLocked(w, target{group: put.Group})
+		earlier := p.beforeLocked(w, script.Target{Group: put.Group})
 		if len(earlier) > 0 && earlier[len(earlier)-1].step.PutGroup != nil {
 			return "the creation of group " + put.Group + " was still pending, and rules do not queue behind it" +
 				`; to wait for that step, give it an id and name it in "after"`
@@ -266,18 +266,4 @@ func (p *pendingWrites) obstacleToRuleLocked(w *write, state *cluster.State) str
 		return "rule " + deletion.Name + " had not been created"
 	}
 	return ""
-}
-
-// sameWrite reports whether two steps on the same group or rule make the same change, so that their order does not
-// matter.
-func sameWrite(a, b *scenario.Action) bool {
-	switch {
-	case a == b:
-		return true
-	case a.PutGroup != nil && b.PutGroup != nil:
-		return reflect.DeepEqual(&a.PutGroup.Group, &b.PutGroup.Group)
-	case a.PutRule != nil && b.PutRule != nil:
-		return reflect.DeepEqual(&a.PutRule.Rule, &b.PutRule.Rule)
-	}
-	return a.Name() == b.Name()
 }
