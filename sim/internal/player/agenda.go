@@ -73,7 +73,7 @@ func (p *Player) scheduleAfter(id string) {
 	for _, number := range a.after[id] {
 		s := &p.script.File.Steps[number]
 		if s.End != nil && slices.ContainsFunc(p.lifted, func(f *Fault) bool { return f.isEndedBy(s.End) }) {
-			p.inconclusive(&s.Action, fmt.Errorf("the step never started: it waits for %s, "+
+			p.Observer.StepFailed(&s.Action, fmt.Errorf("the step never started: it waits for %s, "+
 				"which has not ended during the fault; end %s at a fixed time", id, s.End.Of))
 			continue
 		}

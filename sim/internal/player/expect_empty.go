@@ -25,12 +25,12 @@ type idleLoad struct {
 
 // heldPermits reports whether some attempt of a load may have held a permit for any time, even if it failed
 // afterwards. s has the load's outcomes.
-func (p *Player) heldPermits(load string, s result.Searches) bool {
+func (rep *Reporter) heldPermits(load string, s result.Searches) bool {
 	// An attempt whose header conflicts with a rule gets 400 before it meets the throttle, and is counted for the
 	// default group. So for that group, and on nodes that report no events, only a server error is evidence.
 	hasServerErrors := s.ErrorCauses.Status500+s.ErrorCauses.Status503 > 0
-	inGroup, inAnyGroup := p.admissions.hasLasted(load)
-	return inGroup || (hasServerErrors && (inAnyGroup || p.config.Record == nil))
+	inGroup, inAnyGroup := rep.admissions.hasLasted(load)
+	return inGroup || (hasServerErrors && (inAnyGroup || !rep.config.HasEvents))
 }
 
 // noteIfIdle records a load that had no chance to be throttled: it sent no search, all its searches came before its
@@ -56,12 +56,12 @@ func (l *Ledger) noteIfIdle(spec *scenario.Load, counts scenario.LoadAnswer, too
 // unlessLoadIsIdle returns an expectation's check, made inconclusive if the expectation is met and reads the 429s
 // of an [idleLoad], in a comparison that nothing else can decide. If only idle loads have sent
 // searches, the nodes' total_throttled counts nothing but their 429s.
-func (p *Player) unlessLoadIsIdle(c check.Result, program *scenario.Program) check.Result {
-	hasOtherSearches := p.Tally.Counts().Sent > 0
-	p.Ledger.mu.Lock()
-	idle := p.idleLoads
-	p.Ledger.mu.Unlock()
-	readsTotal := program.Reads("total_throttled") && !hasOtherSearches && len(idle) == len(p.loads)
+func (rep *Reporter) unlessLoadIsIdle(c check.Result, program *scenario.Program) check.Result {
+	hasOtherSearches := rep.Tally.Counts().Sent > 0
+	rep.ledger.mu.Lock()
+	idle := rep.ledger.idleLoads
+	rep.ledger.mu.Unlock()
+	readsTotal := program.Reads("total_throttled") && !hasOtherSearches && len(idle) == len(rep.loads)
 
 	isActive := func(name string) bool {
 		return !slices.ContainsFunc(idle, func(load idleLoad) bool { return load.name == name })

@@ -19,7 +19,7 @@ func latenciesReadBy(programs []*scenario.Program) load.Latencies {
 // periodReader returns a [scenario.Env.Period] for the present moment. It serves expressions such as
 // load.web.from(10s) and load.web.during(outage). The function caches the metrics of each period, because the
 // parts of an expression are evaluated again to describe its result.
-func (p *Player) periodReader(want load.Latencies) func(string, scenario.Period) scenario.LoadAnswer {
+func (o *Observer) periodReader(want load.Latencies) func(string, scenario.Period) scenario.LoadAnswer {
 	var counted sync.Map
 	return func(name string, period scenario.Period) scenario.LoadAnswer {
 		key := fmt.Sprint(name, period)
@@ -28,10 +28,10 @@ func (p *Player) periodReader(want load.Latencies) func(string, scenario.Period)
 		}
 		spans := []load.Span{{From: period.From, Until: period.Until}}
 		for _, id := range period.During {
-			spans = intersection(spans, spansOf(p.changes.list(), id))
+			spans = intersection(spans, spansOf(o.changes.list(), id))
 		}
-		index := slices.IndexFunc(p.script.File.Load, func(l scenario.Load) bool { return l.Name == name })
-		metrics := p.loads[index].Log.Metrics(p.Now(), spans, want)
+		index := slices.IndexFunc(o.script.File.Load, func(l scenario.Load) bool { return l.Name == name })
+		metrics := o.loads[index].Log.Metrics(o.run.Now(), spans, want)
 		counted.Store(key, metrics)
 		return metrics
 	}

@@ -17,7 +17,7 @@ const symptomSeparator = ", "
 const noResponseSymptom = "no response"
 
 // A search that is not served gets a 429, gets an error, or is given up by its client. For each of the three
-// cases, a list names metrics of a load that such a search can change. [Player.loadSymptoms] reports a case as a
+// cases, a list names metrics of a load that such a search can change. [Observer.loadSymptoms] reports a case as a
 // symptom only for a condition that reads a metric in its list.
 var (
 	metricsOf429s = []string{
@@ -30,8 +30,8 @@ var (
 // symptomsOf returns the sorted parts of a failed expectation's [check.Result.Symptom], such as "status 503". It
 // returns nil in an exploration. The parts name no request and no load, because one outage hits different searches
 // with each seed, and should still count as the same failure.
-func (p *Player) symptomsOf(e evaluation, vars map[string]any) []string {
-	if p.script.Explored || e.Verdict != check.Failed || e.Kind == check.Fails {
+func (o *Observer) symptomsOf(e evaluation, vars map[string]any) []string {
+	if o.script.Explored || e.Verdict != check.Failed || e.Kind == check.Fails {
 		return nil
 	}
 	// If the expectation belongs to a request step, vars has the fields of that request's response.
@@ -40,7 +40,7 @@ func (p *Player) symptomsOf(e evaluation, vars map[string]any) []string {
 		symptoms = append(symptoms, failedStatuses(fieldsOf(vars[id]))...)
 	}
 	for _, condition := range e.unmet {
-		symptoms = append(symptoms, p.loadSymptoms(condition, vars)...)
+		symptoms = append(symptoms, o.loadSymptoms(condition, vars)...)
 	}
 	return sortedSet(symptoms)
 }
@@ -69,7 +69,7 @@ func failedStatuses(fields map[string]any) (statuses []string) {
 // loadSymptoms returns the symptoms of the loads whose metrics a condition reads: "status 429", "errors" or "no
 // response". It includes a symptom only if such searches occurred, and can change a metric that the condition
 // reads. For example, a condition on load.web.throttled never gets the symptom "errors".
-func (p *Player) loadSymptoms(condition *scenario.Program, vars map[string]any) (symptoms []string) {
+func (o *Observer) loadSymptoms(condition *scenario.Program, vars map[string]any) (symptoms []string) {
 	for name, value := range fieldsOf(vars["load"]) {
 		isRead := func(metric string) bool { return condition.Reads("load." + name + "." + metric) }
 		counts429s, countsErrors := slices.ContainsFunc(metricsOf429s, isRead), slices.ContainsFunc(metricsOfErrors, isRead)
@@ -78,7 +78,7 @@ func (p *Player) loadSymptoms(condition *scenario.Program, vars map[string]any) 
 		if _, isLoad := value.(scenario.LoadAnswer); !isLoad || !countsAny {
 			continue
 		}
-		for _, counted := range p.periodsReadBy(condition, name, vars) {
+		for _, counted := range o.periodsReadBy(condition, name, vars) {
 			if counts429s && counted.Status429 > 0 {
 				symptoms = append(symptoms, "status 429")
 			}
@@ -96,8 +96,8 @@ func (p *Player) loadSymptoms(condition *scenario.Program, vars map[string]any) 
 // periodsReadBy returns the metrics of each period of a load that a condition selects, as load.web.until(5s) does.
 // If the condition selects no period, it returns the metrics of the whole load. The bounds of a period can be
 // expressions, so periodsReadBy evaluates the condition again and records the periods that it asks for.
-func (p *Player) periodsReadBy(condition *scenario.Program, load string, vars map[string]any) (periods []scenario.LoadAnswer) {
-	count := p.periodReader(latenciesReadBy([]*scenario.Program{condition}))
+func (o *Observer) periodsReadBy(condition *scenario.Program, load string, vars map[string]any) (periods []scenario.LoadAnswer) {
+	count := o.periodReader(latenciesReadBy([]*scenario.Program{condition}))
 	env := scenario.Env{Loads: map[string]scenario.LoadAnswer{}}
 	for name, value := range fieldsOf(vars["load"]) {
 		env.Loads[name], _ = value.(scenario.LoadAnswer)
@@ -110,7 +110,7 @@ func (p *Player) periodsReadBy(condition *scenario.Program, load string, vars ma
 		return counted
 	}
 	recording := maps.Clone(vars)
-	recording["load"] = p.script.File.VarsFor(nil, env)["load"]
+	recording["load"] = o.script.File.VarsFor(nil, env)["load"]
 	_, _ = condition.Eval(recording) // The expectation's own evaluation has reported any error.
 	if periods == nil {
 		return []scenario.LoadAnswer{env.Loads[load]}

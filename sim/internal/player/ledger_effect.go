@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/wlmsim/wlmsim/sim/internal/player/load"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -93,7 +94,7 @@ func (e *Effect) Done(err error) {
 func (e *Effect) Responded(a *scenario.Action, r scenario.Answer) {
 	invalid := r.Status/100 == 4 && r.Status != http.StatusTooManyRequests
 	switch {
-	case r.Status == http.StatusOK, r.Error.Reason == gaveUp, a.Search != nil && !invalid && r.Error.Reason != refused:
+	case r.Status == http.StatusOK, r.Error.Reason == load.ReasonGaveUp, a.Search != nil && !invalid && r.Error.Reason != load.ReasonRefused:
 		e.Hit()
 	case r.Status == 0:
 		e.note(&e.failure, "no response, "+r.Error.Reason)

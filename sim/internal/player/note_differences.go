@@ -19,16 +19,16 @@ type differences struct {
 }
 
 // NoteDifference adds a note to the result, which says that the run has met a known difference from
-// OpenSearch. It does nothing before [Player.Start], or after [Player.Drain] has returned. It never
+// OpenSearch. It does nothing before [Observer.RunStarted], or after [Observer.RunDrained]. It never
 // waits, so any goroutine of a node may call it without changing the run.
 //
 // The result has each message once. A message should name no time, and nothing else that depends on
 // the seed, so that a report on many seeds can show it once too.
-func (p *Player) NoteDifference(message string) {
-	if !p.playing.Load() {
+func (o *Observer) NoteDifference(message string) {
+	if !o.playing.Load() {
 		return
 	}
-	d := &p.differences
+	d := &o.differences
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if i, found := slices.BinarySearch(d.messages, message); !found {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/player/load"
 	"github.com/wlmsim/wlmsim/sim/internal/player/script"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -96,7 +97,7 @@ func repetitionsOf(f *scenario.File) map[*scenario.Action]*repetitions {
 func (r *repetitions) add(sent time.Duration, answer any, e *script.Expected) {
 	fields := scenario.AnswerVars(answer) // Responses have several types, which all have the fields read here.
 	status := fields["status"].(int)
-	disconnected := fields["error"].(scenario.Failure).Reason == gaveUp
+	disconnected := fields["error"].(scenario.Failure).Reason == load.ReasonGaveUp
 	intended := status == http.StatusOK || disconnected || asksForFailure(e, fields)
 
 	r.mu.Lock()
@@ -148,18 +149,18 @@ func (r *repetitions) describeFailures(expectations []evaluations) string {
 // repetitionNotes returns a note for each repeated request that failed at least once. It is only a note, and not a
 // warning, because many scenarios repeat a write during a fault, and intend some repetitions to fail. A step that
 // never took effect needs no note: it has a warning, unless an expectation checks for its failure.
-func (p *Player) repetitionNotes() (notes []result.Warning) {
-	for _, a := range p.script.Actions {
-		if p.repeated[a] == nil || a.AllowNoEffect || !p.EffectOf(a).WasHit() {
+func (rep *Reporter) repetitionNotes() (notes []result.Warning) {
+	for _, a := range rep.script.Actions {
+		if rep.repeated[a] == nil || a.AllowNoEffect || !rep.ledger.EffectOf(a).WasHit() {
 			continue
 		}
-		p.verdicts.mu.Lock()
-		expectations := slices.Clone(p.verdicts.of[p.script.ByAction[a]])
-		p.verdicts.mu.Unlock()
-		if text := p.repeated[a].describeFailures(expectations); text != "" {
+		rep.verdicts.mu.Lock()
+		expectations := slices.Clone(rep.verdicts.of[rep.script.ByAction[a]])
+		rep.verdicts.mu.Unlock()
+		if text := rep.repeated[a].describeFailures(expectations); text != "" {
 			subject := failedRepetitionsOf(a)
 			notes = append(notes, result.Warning{
-				Line: p.lineOf(p.script.Paths[a]), Message: subject + ": " + text, Subject: subject, InRows: p.StepLog != nil,
+				Line: rep.ledger.lineOf(rep.script.Paths[a]), Message: subject + ": " + text, Subject: subject, InRows: rep.StepLog != nil,
 			})
 		}
 	}

@@ -63,8 +63,8 @@ func newAdmissions() *admissions {
 // SawStep records which workload group and concurrency limit apply to a search. The backend must call
 // it with every probe event that a node emits, such as "permit acquired". Events that do not concern
 // the admission of a search are ignored.
-func (p *Player) SawStep(e probe.Event) {
-	a := p.admissions
+func (o *Observer) SawStep(e probe.Event) {
+	a := o.admissions
 	admissionSteps := []probe.Step{
 		probe.CoordinatorRead, probe.AcquireBegin, probe.Acquired, probe.Rejected, probe.SharedAsk, probe.Observed,
 		probe.Released,
@@ -96,14 +96,14 @@ func (p *Player) SawStep(e probe.Event) {
 			throttlekey.Fields(&limit.NodeLimit, &limit.SharedLimit),
 			throttlekey.Fields(e.Limit, t.SharedLimit),
 			throttlekey.Same)
-		a.open[id] = append(items, admission{search: e.Search, node: e.Node, began: p.Now(), Met: result.Met{
+		a.open[id] = append(items, admission{search: e.Search, node: e.Node, began: o.run.Now(), Met: result.Met{
 			GroupLimit: limit,
 			NotApplied: e.Limit+t.SharedLimit > 0,
-			Monitored:  t.Monitor && p.script.Switches.Monitor == wlm.MonitorObserves,
+			Monitored:  t.Monitor && o.script.Switches.Monitor == wlm.MonitorObserves,
 		}})
 	} else if i := slices.IndexFunc(items, func(item admission) bool { return item.search == e.Search }); i >= 0 {
 		if e.Step == probe.Released {
-			items[i].isInstant = p.Now() == items[i].began
+			items[i].isInstant = o.run.Now() == items[i].began
 			return
 		}
 		items[i].NotApplied = false
@@ -116,8 +116,8 @@ func (p *Player) SawStep(e probe.Event) {
 
 // SawGroup records the current definition of a workload group. The backend must call it whenever a
 // group is created, updated or deleted. For a deleted group, g is nil.
-func (p *Player) SawGroup(name string, g *cluster.Group) {
-	if a := p.admissions; a != nil {
+func (o *Observer) SawGroup(name string, g *cluster.Group) {
+	if a := o.admissions; a != nil {
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		a.groups[name] = g
@@ -176,9 +176,9 @@ func (a *admissions) metGroup(load string) bool {
 
 // reportGroups adds to the result which groups and limits applied to each load's searches, and which
 // nodes coordinated them. It also lists the groups that have a limit but received no search.
-func (p *Player) reportGroups(r *result.Result) {
-	a := p.admissions
-	names := p.IDs.GroupNames() // the default group gets the name ""
+func (rep *Reporter) reportGroups(r *result.Result) {
+	a := rep.admissions
+	names := rep.names.GroupNames() // the default group gets the name ""
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for i, l := range r.LoadDetails {
@@ -186,7 +186,7 @@ func (p *Player) reportGroups(r *result.Result) {
 			m.Group = names[m.Group]
 			r.LoadDetails[i].Met = append(r.LoadDetails[i].Met, withDescription(m))
 		}
-		for _, node := range script.AllNodes(p.script.File) {
+		for _, node := range script.AllNodes(rep.script.File) {
 			if a.nodes[[2]string{l.Name, node}] {
 				r.LoadDetails[i].Coordinators = append(r.LoadDetails[i].Coordinators, node)
 			}
@@ -194,7 +194,7 @@ func (p *Player) reportGroups(r *result.Result) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(a.groups)) {
 		g := a.groups[name]
-		if g == nil || p.config.Record == nil { // The group was deleted, or the nodes have reported no events.
+		if g == nil || !rep.config.HasEvents { // The group was deleted, or the nodes have reported no events.
 			continue
 		}
 		if node, shared := g.Throttling.Limits(); node+shared > 0 && !a.joined[nodeAndGroup{group: g.ID}] {
@@ -216,25 +216,25 @@ func withDescription(m result.Met) result.Met {
 	return m
 }
 
-// keepAdmissions copies two facts from the player to its [Ledger]: which nodes coordinated searches,
-// and which limits applied to each explored search. An exploration creates a new player for every
+// keepAdmissions copies two facts from the observer to its [Ledger]: which nodes coordinated searches,
+// and which limits applied to each explored search. An exploration creates a new observer for every
 // schedule, so only the shared ledger can collect these facts over all schedules.
-func (p *Player) keepAdmissions() {
-	a := p.admissions
+func (rep *Reporter) keepAdmissions() {
+	a := rep.admissions
 	// If the run records no events, nothing is known about admissions, so there is nothing to copy.
-	if a == nil || p.config.Record == nil {
+	if a == nil || !rep.config.HasEvents {
 		return
 	}
-	names := p.IDs.GroupNames()
+	names := rep.names.GroupNames()
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	p.Ledger.mu.Lock()
-	defer p.Ledger.mu.Unlock()
-	p.sawAdmissions = true
+	rep.ledger.mu.Lock()
+	defer rep.ledger.mu.Unlock()
+	rep.ledger.sawAdmissions = true
 	for at := range a.joined {
-		p.joined[nodeAndGroup{at.node, p.IDs.NameOf(at.group)}] = true
+		rep.ledger.joined[nodeAndGroup{at.node, rep.names.NameOf(at.group)}] = true
 	}
-	if !p.script.OfFile {
+	if !rep.script.OfFile {
 		return
 	}
 	for id, all := range a.met {
@@ -242,8 +242,8 @@ func (p *Player) keepAdmissions() {
 			m.Group = names[m.Group]
 			// The counts are dropped, because the explorer replays some schedules, which would count twice.
 			m.Attempts, m.Peak, m.WouldThrottle = 0, 0, 0
-			if !slices.Contains(p.met[id], m) {
-				p.met[id] = append(p.met[id], m)
+			if !slices.Contains(rep.ledger.met[id], m) {
+				rep.ledger.met[id] = append(rep.ledger.met[id], m)
 			}
 		}
 	}

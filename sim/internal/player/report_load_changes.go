@@ -17,9 +17,9 @@ const rampPeriods = 6
 
 // loadChanges returns a timeline entry for each moment at which a load starts, ends or enters a new
 // stage of its ramp. It leaves out time 0, and the ends after which a new period would show nothing; see
-// [Player.horizonFor]. The argument ofSteps lists the run's faults and configuration changes by start time.
-func (p *Player) loadChanges(ofSteps []change) (all []change) {
-	f := p.script.File
+// [Observer.horizonFor]. The argument ofSteps lists the run's faults and configuration changes by start time.
+func (o *Observer) loadChanges(ofSteps []change) (all []change) {
+	f := o.script.File
 	loadsEnd := load.End(f)
 	add := func(kind changeKind, at time.Duration, text string) {
 		if at > 0 {
@@ -31,7 +31,7 @@ func (p *Player) loadChanges(ofSteps []change) (all []change) {
 		l := &f.Load[i]
 		start, length := time.Duration(l.From), lengthOf(f, l)
 		add(ofLoad, start, fmt.Sprintf("load %q starts", l.Name))
-		if length > 0 && start+length < p.horizonFor(l, loadsEnd, ofSteps) {
+		if length > 0 && start+length < o.horizonFor(l, loadsEnd, ofSteps) {
 			add(ofLoad, start+length, fmt.Sprintf("load %q ends", l.Name))
 		}
 
@@ -59,8 +59,8 @@ func (p *Player) loadChanges(ofSteps []change) (all []change) {
 //
 // For a ramp, any later step counts, even an expectation. Otherwise a row labelled "5/s to 20/s" would
 // include the time after the ramp, in which nothing was sent.
-func (p *Player) horizonFor(l *scenario.Load, loadsEnd time.Duration, ofSteps []change) time.Duration {
-	plannedEnd := time.Duration(p.plannedEnd.Load())
+func (o *Observer) horizonFor(l *scenario.Load, loadsEnd time.Duration, ofSteps []change) time.Duration {
+	plannedEnd := o.run.PlannedEnd()
 	horizon := loadsEnd
 	if len(l.Ramp) > 0 {
 		horizon = plannedEnd

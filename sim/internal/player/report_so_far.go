@@ -10,17 +10,17 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// ReportSoFar replaces [Player.Report] in a run that is stopped at the scenario time now. It fills r with the
+// ReportSoFar replaces [Reporter.Report] in a run that is stopped at the scenario time now. It fills r with the
 // loads and the timeline so far. An expectation that was not yet due gets the verdict "not checked", with the
 // argument why as its message.
 //
 // ReportSoFar reads no clock and waits for nothing. So it works while the run goes on or hangs, and from
 // outside a simulation.
-func (p *Player) ReportSoFar(r *result.Result, now time.Duration, why string) []check.Result {
-	f := p.script.File
+func (rep *Reporter) ReportSoFar(r *result.Result, now time.Duration, why string) []check.Result {
+	f := rep.script.File
 	r.Loads = map[string]result.Searches{}
-	tallies := []*load.Tally{&p.Tally}
-	for i, l := range p.loads {
+	tallies := []*load.Tally{&rep.Tally}
+	for i, l := range rep.loads {
 		// The totals come from the frozen log, as the periods do, so that both count the same searches.
 		l.Log.Freeze(now)
 		total := &load.Tally{}
@@ -29,32 +29,32 @@ func (p *Player) ReportSoFar(r *result.Result, now time.Duration, why string) []
 		tallies = append(tallies, total)
 	}
 	r.Searches = load.Sum(tallies).Searches()
-	p.reportTimeline(r, now)
+	rep.reportTimeline(r, now)
 
-	checks := p.stepChecksSoFar(why)
+	checks := rep.stepChecksSoFar(why)
 	for i := range f.Expect {
-		c := p.script.FinalCheck(i)
+		c := rep.script.FinalCheck(i)
 		c.Verdict, c.Message = check.NotChecked, why
 		checks = append(checks, c)
 	}
 	return checks
 }
 
-// stepChecksSoFar is like [Player.StepChecks], for a run that was stopped early. An expectation that has not been
+// stepChecksSoFar is like [Reporter.StepChecks], for a run that was stopped early. An expectation that has not been
 // evaluated yet is "not checked", with why as its message. So is the expectation of a repeated step if it has
 // passed so far, but some repetitions are still to come.
-func (p *Player) stepChecksSoFar(why string) []check.Result {
-	f := p.script.File
-	p.verdicts.mu.Lock()
-	defer p.verdicts.mu.Unlock()
-	checks := slices.Clone(p.verdicts.failed)
+func (rep *Reporter) stepChecksSoFar(why string) []check.Result {
+	f := rep.script.File
+	rep.verdicts.mu.Lock()
+	defer rep.verdicts.mu.Unlock()
+	checks := slices.Clone(rep.verdicts.failed)
 	for number := range f.Steps {
 		step := &f.Steps[number]
-		e := p.script.ByAction[&step.Action]
+		e := rep.script.ByAction[&step.Action]
 		for i := range step.Expect {
 			c := e.Check(f, i)
 			c.Verdict, c.Message = check.NotChecked, why
-			if evaluated := p.verdicts.of[e]; evaluated != nil {
+			if evaluated := rep.verdicts.of[e]; evaluated != nil {
 				soFar := &evaluated[i]
 				if soFar.total >= step.Times || soFar.worst.Verdict != check.Passed {
 					c = soFar.result()

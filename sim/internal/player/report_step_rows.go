@@ -6,43 +6,41 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/internal/safetext"
-	"github.com/wlmsim/wlmsim/sim/internal/player/load"
 	"github.com/wlmsim/wlmsim/sim/internal/player/observer/steplog"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // StepRows returns what each step has done so far. r is the run's result with all its checks, or nil if
-// the run was aborted. There are no rows if the player has no StepLog.
-func (p *Player) StepRows(r *result.Result) []result.StepRow {
-	if p.StepLog == nil {
+// the run was aborted. There are no rows if the observer has no StepLog.
+func (rep *Reporter) StepRows(r *result.Result) []result.StepRow {
+	if rep.StepLog == nil {
 		return nil
 	}
 
 	finished := r != nil && !r.Incomplete
 	ending := steplog.Ending{
 		Steps:      map[*scenario.Action]steplog.Summary{},
-		Names:      p.NameReplacer(),
+		Names:      rep.NameReplacer(),
 		Unfinished: !finished,
 	}
-	for _, a := range p.StepLog.Actions() {
+	for _, a := range rep.StepLog.Actions() {
 		// Only a finished run can say that a step had no effect. Some faults record their effect only when they
 		// end, and in an unfinished run they may still be active.
-		summary := steplog.Summary{Text: p.rowText(a), NoEffect: finished && !p.EffectOf(a).WasHit()}
-		summary.Unconfirmed = p.EffectOf(a).reasonsSoFar().unconfirmed != ""
-		summary.MayNotStart = p.script.MayCollide[a]
-		if p.repeated[a] != nil {
+		summary := steplog.Summary{Text: rep.rowText(a), NoEffect: finished && !rep.ledger.EffectOf(a).WasHit()}
+		summary.Unconfirmed = rep.ledger.EffectOf(a).reasonsSoFar().unconfirmed != ""
+		summary.MayNotStart = rep.script.MayCollide[a]
+		if rep.repeated[a] != nil {
 			summary.Subject = failedRepetitionsOf(a)
 		}
-		p.verdicts.mu.Lock()
-		for _, one := range p.verdicts.of[p.script.ByAction[a]] {
+		rep.verdicts.mu.Lock()
+		for _, one := range rep.verdicts.of[rep.script.ByAction[a]] {
 			summary.Expectations = append(summary.Expectations, one.result())
 		}
-		p.verdicts.mu.Unlock()
+		rep.verdicts.mu.Unlock()
 		ending.Steps[a] = summary
 	}
 
@@ -50,22 +48,22 @@ func (p *Player) StepRows(r *result.Result) []result.StepRow {
 		ending.Checks, ending.Notes = r.Checks, r.Notes
 	}
 	if !finished {
-		return p.StepLog.Rows(ending)
+		return rep.StepLog.Rows(ending)
 	}
 
-	for i := range p.script.File.Steps {
-		a := &p.script.File.Steps[i].Action
+	for i := range rep.script.File.Steps {
+		a := &rep.script.File.Steps[i].Action
 		if _, started := ending.Steps[a]; !started {
 			ending.Unstarted = append(ending.Unstarted, a)
-			ending.Steps[a] = steplog.Summary{Text: p.rowText(a)}
+			ending.Steps[a] = steplog.Summary{Text: rep.rowText(a)}
 		}
 	}
-	return p.StepLog.Rows(ending)
+	return rep.StepLog.Rows(ending)
 }
 
 // rowText describes a step for its row in the table of steps, such as `search "a" as alice via c1`. It includes
 // the keys that distinguish the step from similar ones.
-func (p *Player) rowText(a *scenario.Action) string {
+func (rep *Reporter) rowText(a *scenario.Action) string {
 	words := []string{changeText(a)}
 	addIf := func(set bool, format string, args ...any) {
 		if set {
@@ -101,7 +99,7 @@ func (p *Player) rowText(a *scenario.Action) string {
 	// Always name the node of a search or of get_stats, because limits and counters are per node. For other
 	// requests, name the node only if it is not the default.
 	if r := a.Request(); r != nil {
-		addIf(a.Search != nil || a.GetStats != nil || r.Via != p.defaultVia(), "via %s", r.Via)
+		addIf(a.Search != nil || a.GetStats != nil || r.Via != rep.defaultVia(), "via %s", r.Via)
 	}
 	return strings.Join(words, " ")
 }
@@ -164,28 +162,9 @@ func (a asInFile) String() string {
 }
 
 // defaultVia returns the node that receives a step's request if the step has no "via".
-func (p *Player) defaultVia() string {
-	if p.script.File.Cluster.Coordinators > 0 {
+func (rep *Reporter) defaultVia() string {
+	if rep.script.File.Cluster.Coordinators > 0 {
 		return "c1"
 	}
 	return "m1"
-}
-
-// logMultiSearch adds the items of a multi-search to the row of its step.
-func (p *Player) logMultiSearch(a *scenario.Action, sent time.Duration, answer *scenario.MultiAnswer, reply load.Reply) {
-	if p.StepLog == nil {
-		return
-	}
-	responses := slices.Repeat([]load.Response{{Status: answer.Status}}, len(answer.Items))
-	if decoded := reply.Response(); decoded.Status == answer.Status && decoded.Items != nil {
-		copy(responses, *decoded.Items)
-	}
-	var items []steplog.SearchResponse
-	for i, item := range answer.Items {
-		items = append(items, steplog.SearchResponse{
-			SearchAnswer: scenario.SearchAnswer(item),
-			Outcome:      responses[i].Outcome(),
-		})
-	}
-	p.StepLog.Searched(a, sent, items...)
 }

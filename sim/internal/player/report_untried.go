@@ -11,18 +11,18 @@ import (
 // reportTried stores in r which of the file's steps the run has tried. It lists the other steps as untried, and then
 // the expectations among checks that the run has not checked. A run that ended early lists nothing as untried, since
 // it might still have tried it.
-func (p *Player) reportTried(r *result.Result, checks []check.Result) {
-	f := p.script.File
+func (rep *Reporter) reportTried(r *result.Result, checks []check.Result) {
+	f := rep.script.File
 	if f.AllowsNoEffect() {
 		return
 	}
 
-	drawn := p.script.MayCollide != nil
+	drawn := rep.script.MayCollide != nil
 	for i := range f.Steps {
 		a := &f.Steps[i].Action
 		if len(a.Names()) > 0 { // A step without an action has only expectations.
 			step := scenario.StepPath(a.ID(), i)
-			p.reportStep(r, a, result.Untried{Name: step, Message: p.untriedMessage(a, step), Drawn: drawn})
+			rep.ledger.reportStep(r, a, result.Untried{Name: step, Message: rep.untriedMessage(a, step), Drawn: drawn})
 		}
 	}
 	for _, c := range checks {
@@ -31,7 +31,7 @@ func (p *Player) reportTried(r *result.Result, checks []check.Result) {
 			r.Untried = append(r.Untried, result.Untried{Name: c.Name, Line: c.Line, Message: message, Drawn: drawn})
 		}
 	}
-	if p.cutShort {
+	if rep.cutShort {
 		r.Untried = nil
 	}
 }
@@ -70,11 +70,11 @@ func (l *Ledger) reportStep(r *result.Result, a *scenario.Action, u result.Untri
 
 // untriedMessage returns the [result.Untried.Message] of a run's step, or "" if the step counts as tried. step is its
 // [scenario.StepPath].
-func (p *Player) untriedMessage(a *scenario.Action, step string) string {
-	if !p.script.MayCollide[a] {
-		return p.neverTookEffect(a)
+func (rep *Reporter) untriedMessage(a *scenario.Action, step string) string {
+	if !rep.script.MayCollide[a] {
+		return rep.ledger.neverTookEffect(a)
 	}
-	if note, _ := p.collisionNote(a, step); note.Subject == scenario.NoEffectSubject(step) {
+	if note, _ := rep.collisionNote(a, step); note.Subject == scenario.NoEffectSubject(step) {
 		return scenario.NeverEffective(note.Message)
 	}
 	return ""

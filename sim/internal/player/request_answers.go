@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"sync"
+	"time"
 
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -47,10 +48,8 @@ func (a *answers) get(id string) (answer any, changed <-chan struct{}) {
 	return nil, a.awaited[id]
 }
 
-// Await waits for the response to the step with the given id, or until ctx ends. The caller is assumed
-// to check the response, so a failure of that request causes no warning.
+// Await waits for the response to the step with the given id, or until ctx ends.
 func (p *Player) Await(ctx context.Context, id string) (any, error) {
-	p.markHandled(id)
 	for {
 		answer, changed := p.answers.get(id)
 		if changed == nil {
@@ -73,14 +72,14 @@ func (a *answers) all() map[string]any {
 	return maps.Clone(a.of)
 }
 
-// to returns the responses to some steps, by id.
-func (a *answers) to(steps []scenario.Step) map[string]any {
+// to returns the responses to the steps with the given ids. It skips an id without a response.
+func (a *answers) to(ids []string) map[string]any {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	some := map[string]any{}
-	for i := range steps {
-		if answer, arrived := a.of[steps[i].ID()]; arrived {
-			some[steps[i].ID()] = answer
+	for _, id := range ids {
+		if answer, arrived := a.of[id]; arrived {
+			some[id] = answer
 		}
 	}
 	return some
@@ -95,4 +94,16 @@ func (p *Player) Resume(from *Player) {
 	}
 	p.IDs.copyFrom(from.IDs) // Copy in place, since p.builder and p.pending share this pointer.
 	p.answers.of = from.answers.all()
+}
+
+// Answered must be called when a step's request has got its response. It tells the observer, and releases the steps
+// that wait for this step with "after".
+func (p *Player) Answered(a *scenario.Action, sent time.Duration, answer any) {
+	// [Player.Send] stores the responses to the requests that it sends. A "join" step is carried out
+	// by the backend instead, so its response is stored here.
+	if a.Join != nil {
+		p.answers.set(a.ID(), answer)
+	}
+	p.Observer.StepAnswered(a, sent, answer)
+	p.awaited.ended(a.ID())
 }

@@ -37,7 +37,7 @@ type connection struct {
 // disconnection is the cause with which [Player.Disconnect] cancels a client's context.
 type disconnection struct{ at time.Time }
 
-func (disconnection) Error() string { return gaveUp }
+func (disconnection) Error() string { return load.ReasonGaveUp }
 
 // connect registers a new request from the step with the given id to node n. The caller must call
 // [Player.hangUp] after the response.
@@ -63,9 +63,6 @@ func (p *Player) hangUp(c *connection) {
 	delete(p.connections.of, c.name)
 }
 
-// gaveUp is the error reason that a request gets if its client disconnected before the response.
-const gaveUp = "the client gave up"
-
 // receive waits until the request has reached its node, calls serve, and waits until the response has
 // travelled back. If the client has disconnected by then, receive discards the response, and returns
 // status 0 with the reason "the client gave up". The latency then ends at the disconnection, although
@@ -75,7 +72,7 @@ func (c *connection) receive(serve func() scenario.Answer) (answer scenario.Answ
 	if c.client.Err() == nil {
 		return answer, false
 	}
-	none := noAnswer(gaveUp)
+	none := noAnswer(load.ReasonGaveUp)
 	none.Node, none.Took = answer.Node, answer.Took
 	if left, ok := errors.AsType[disconnection](context.Cause(c.client)); ok {
 		none.Took = left.at.Sub(c.sent)

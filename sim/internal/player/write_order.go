@@ -13,7 +13,7 @@ import (
 )
 
 // A Receipt lets a backend say in which version of the cluster state a write took effect, which the HTTP response
-// does not tell. The player uses it for the note about overtaken writes, and the linearizability check uses it as
+// does not tell. The observer uses it for the note about overtaken writes, and the linearizability check uses it as
 // a hint. It never changes what is sent.
 type Receipt struct {
 	// Version returns the version of the cluster state that the write produced, or 0 if there is none. It is
@@ -43,56 +43,57 @@ func ReceiptOf(ctx context.Context) *Receipt {
 // a pause or an election can cause that, and no client can prevent it. It is safe for concurrent use.
 type writeOrder struct {
 	mu     sync.Mutex
-	writes []returnedWrite
+	writes []Write
 }
 
 // unseen stands in for a version that is unknown or does not matter. It compares as later than any real version.
 const unseen = math.MaxUint64
 
-// returnedWrite is a write whose request has returned, and which a leader may have applied or found invalid.
-type returnedWrite struct {
-	step    *scenario.Action
-	number  int // position among all writes, in the order of their steps
-	receipt Receipt
-	// builtFrom is the version of the cluster state from which the request copied values, or unseen if it copied
-	// none; see [writeRequest.copiesState].
-	builtFrom uint64
-	outcome   writeOutcome
+// Write is a change of a group or a rule whose request has returned, and which a leader may have applied or found
+// invalid. It has succeeded unless IsInvalid or IsUnknown is set.
+type Write struct {
+	Step    *scenario.Action
+	Number  int // position among all writes, in the order of their steps
+	Receipt Receipt
+	// BuiltFrom is the version of the cluster state from which the request copied values, such as a rule's users. It
+	// is nil if the request copied none.
+	BuiltFrom *uint64
+
+	IsInvalid bool // The cluster has found the write invalid, and changed nothing.
+	IsUnknown bool // The write may have been committed, or may be committed later.
+	// LacksVersions is set if the backend fills in no receipts, as for a node that is reached over HTTP.
+	LacksVersions bool
 }
 
-func (o *writeOrder) add(w *write, r *writeRequest, outcome writeOutcome, receipt *Receipt, n Node) {
-	if outcome == writeUnprocessed {
-		return
-	}
+// WriteReturned records a write, for the note about overtaken writes.
+func (o *Observer) WriteReturned(w Write) { o.writeOrder.add(w) }
+
+func (o *writeOrder) add(w Write) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	one := returnedWrite{step: w.step, number: w.number, receipt: *receipt, builtFrom: unseen, outcome: outcome}
-	if _, overHTTP := n.(httpNode); overHTTP {
-		one.receipt = receiptByResponse(outcome, uint64(len(o.writes)+1))
-	} else if r.copiesState {
-		one.builtFrom = r.base.Version()
+	if w.LacksVersions {
+		w.Receipt = w.receiptByResponse(uint64(len(o.writes) + 1))
 	}
-	o.writes = append(o.writes, one)
+	o.writes = append(o.writes, w)
 }
 
-// receiptByResponse makes up a receipt for a write to a node that is reached over HTTP. Such a node does not say
-// which version a write produced. The response's position among the responses to all writes is used as the version
-// instead.
-func receiptByResponse(outcome writeOutcome, position uint64) Receipt {
-	switch outcome {
-	case writeInvalid:
+// receiptByResponse makes up a receipt for a write to a node that does not say which version a write produced. The
+// response's position among the responses to all writes is used as the version instead.
+func (w Write) receiptByResponse(position uint64) Receipt {
+	switch {
+	case w.IsInvalid:
 		return Receipt{InvalidIn: []uint64{position}}
-	case writeUnknown:
+	case w.IsUnknown:
 		position = unseen
 	}
 	return Receipt{Version: func() uint64 { return position }}
 }
 
-func (o *writeOrder) inStepOrder() []returnedWrite {
+func (o *writeOrder) inStepOrder() []Write {
 	o.mu.Lock()
 	writes := slices.Clone(o.writes)
 	o.mu.Unlock()
-	slices.SortFunc(writes, func(a, b returnedWrite) int { return cmp.Compare(a.number, b.number) })
+	slices.SortFunc(writes, func(a, b Write) int { return cmp.Compare(a.Number, b.Number) })
 	return writes
 }
 
@@ -102,10 +103,10 @@ func (o *writeOrder) inStepOrder() []returnedWrite {
 // The order matters for equal writes whose outcome is unknown, such as two deletions of one group. Both match the
 // same commit, and the write whose Version is called first claims it. If that were the later step, a note could
 // wrongly say that the earlier step was overtaken.
-func (p *Player) ResolveReceipts() {
-	for _, w := range p.writeOrder.inStepOrder() {
-		if w.receipt.Version != nil {
-			w.receipt.Version()
+func (rep *Reporter) ResolveReceipts() {
+	for _, w := range rep.writeOrder.inStepOrder() {
+		if w.Receipt.Version != nil {
+			w.Receipt.Version()
 		}
 	}
 }
@@ -116,7 +117,7 @@ func (p *Player) ResolveReceipts() {
 func (o *writeOrder) overtaken() (steps []*scenario.Action) {
 	byTarget := map[script.Target][]placedWrite{} // Each list is sorted by placedWrite.after.
 	for _, returned := range o.inStepOrder() {
-		t := script.TargetOf(returned.step)
+		t := script.TargetOf(returned.Step)
 		earlier := byTarget[t]
 		w := returned.placeAfter(earlier)
 		for _, e := range slices.Backward(earlier) {
@@ -149,15 +150,18 @@ type placedWrite struct {
 // steps to the same target. If w got an error that several versions could have caused, placeAfter chooses the
 // first version that includes the earlier writes, if there is one. The error is then consistent with the file's
 // order, and no step is reported as overtaken.
-func (w returnedWrite) placeAfter(earlier []placedWrite) placedWrite {
-	placed := placedWrite{step: w.step, invalid: w.outcome == writeInvalid, before: w.builtFrom}
-	if w.receipt.Version != nil {
-		placed.after = w.receipt.Version()
+func (w Write) placeAfter(earlier []placedWrite) placedWrite {
+	placed := placedWrite{step: w.Step, invalid: w.IsInvalid, before: unseen}
+	if w.BuiltFrom != nil {
+		placed.before = *w.BuiltFrom
 	}
-	switch candidates := w.receipt.InvalidIn; {
+	if w.Receipt.Version != nil {
+		placed.after = w.Receipt.Version()
+	}
+	switch candidates := w.Receipt.InvalidIn; {
 	case placed.after > 0:
 		placed.before = min(placed.before, placed.after-1)
-	case w.outcome == writeUnknown: // The write was never committed, and no error says which state it met.
+	case w.IsUnknown: // The write was never committed, and no error says which state it met.
 		placed.before = unseen
 	case len(candidates) > 0:
 		first := 0

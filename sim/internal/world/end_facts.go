@@ -101,7 +101,7 @@ func (facts finalFacts) sharedPermits() map[ownedGroup]int {
 // states. took is how long the cluster needed to become consistent and idle, and unsettled is the
 // error if it did not.
 func (sc *scenarioCluster) facts(took time.Duration, unsettled error) *check.Facts {
-	sc.w.player.ResolveReceipts()
+	sc.w.reporter.ResolveReceipts()
 	f := &check.Facts{
 		Incarnations: []check.Incarnation{}, States: []check.NodeState{}, Operations: sc.groupOps.list(),
 		Settle: &check.Settle{Bound: sc.settleBound(), Took: took, Err: unsettled},
@@ -117,7 +117,7 @@ func (sc *scenarioCluster) facts(took time.Duration, unsettled error) *check.Fac
 	for _, inc := range running(sc.expectedMembers()) {
 		f.States = append(f.States, check.NodeState{Node: inc.m.name, State: inc.node.State()})
 	}
-	f.MultiSearches = sc.w.player.MultiSearches()
+	f.MultiSearches = sc.w.reporter.MultiSearches()
 	// The wiretap covers the traffic of all clusters, so only the local one reports its findings.
 	var wiretap *netsim.Search
 	if sc.remote == nil {

@@ -37,7 +37,7 @@ func (w *world) checkGauges() {
 		c.Message = fmt.Sprintf("a gauge is not zero although every lifetime has ended: %s, after %v without a request",
 			strings.Join(left, "; "), bound)
 	}
-	w.player.AddCheck(c)
+	w.observer.AddCheck(c)
 }
 
 // awaitOrphans waits for the shard searches whose client or coordinator is gone, since the keep-alive of a scroll

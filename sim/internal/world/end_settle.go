@@ -87,7 +87,7 @@ func (w *world) finish() (took time.Duration, err error) {
 		// goroutine, and the run is inconclusive. If more requests are overdue, one of them may hang for another
 		// reason.
 		if asleep, node := w.delayedBeyondTheRun(); asleep > 0 && len(overdue) <= asleep {
-			w.player.GiveUpOnDelay(node, "no response to: "+w.listRequests(overdue))
+			w.observer.GiveUpOnDelay(node, "no response to: "+w.listRequests(overdue))
 		} else {
 			drainErr = w.noteHang(overdue, bound)
 		}
@@ -112,7 +112,7 @@ func (w *world) finish() (took time.Duration, err error) {
 	// If a delay lasts longer than any run, nobody can tell whether the cluster would settle after it. So end the
 	// delay and mark the run as inconclusive. The cluster must still settle once the delay is gone.
 	if asleep, node := w.delayedBeyondTheRun(); asleep > 0 && unsettled != nil {
-		w.player.GiveUpOnDelay(node, "the cluster cannot settle meanwhile")
+		w.observer.GiveUpOnDelay(node, "the cluster cannot settle meanwhile")
 		w.endDelays()
 		drained = time.Now()
 		unsettled = w.settle()

@@ -20,7 +20,7 @@ func (w *world) judge(r *result.Result, facts finalFacts) {
 		r.Limiter = limiterStats(facts)
 	}
 	checks = append(checks, w.checkBreaks(checks)...)
-	checks = append(checks, w.player.Report(r)...)
+	checks = append(checks, w.reporter.Report(r)...)
 	r.Notes = append(r.Notes, w.lagNotes()...)
 	for _, note := range w.lostNames.List() {
 		r.Notes = append(r.Notes, *note)
@@ -30,7 +30,7 @@ func (w *world) judge(r *result.Result, facts finalFacts) {
 	r.Notes = append(r.Notes, w.defaultLimitNotes(r.Groups)...)
 	r.Notes = append(r.Notes, unretriedNotes(w.player.File(), r.Loads)...)
 	w.local.warnOfUnusedDelays()
-	r.Warn(w.player.RunWarnings()...)
+	r.Warn(w.ledger.RunWarnings()...)
 	r.Add(result.Of(checks)...)
 	for i := range r.Checks {
 		if r.Checks[i].Name == string(scenario.Settles) {
@@ -47,7 +47,7 @@ func (w *world) judgeInvariants(facts finalFacts) []check.Result {
 	if w.options.Plugin != nil {
 		for sc := range facts {
 			_, denied := sc.checks.Limiter()
-			w.player.StepLog.DeniedNeedlessly(denied)
+			w.observer.StepLog.DeniedNeedlessly(denied)
 		}
 	}
 	w.useFileNamesAndTimes(checks)
@@ -71,7 +71,7 @@ func (w *world) useFileNamesAndTimes(checks []check.Result) {
 // nameIn puts the names of groups, users and roles into the messages of checks. An exploration calls
 // it for every schedule, so it does no work for checks that have found nothing.
 func (w *world) nameIn(checks []check.Result) {
-	names := sync.OnceValue(w.player.NameReplacer)
+	names := sync.OnceValue(w.reporter.NameReplacer)
 	for i, c := range checks {
 		if c.Verdict != check.Passed && c.Verdict != check.NotChecked {
 			checks[i].Message = names().Replace(c.Message)
@@ -85,7 +85,7 @@ func (w *world) endHistory(r *result.Result) {
 	if w.record.enabled() {
 		r.History = w.record.log
 		r.TraceHash = w.record.log.Hash()
-		r.Names = w.player.Names()
+		r.Names = w.reporter.Names()
 	}
 }
 
@@ -108,7 +108,7 @@ func (w *world) checkBreaks(invariants []check.Result) []check.Result {
 			invariant.Verdict = check.ExpectedFailure
 		case w.early.requested():
 			c.Verdict, c.Message = check.NotChecked, notReached
-		case w.player.CutShort():
+		case w.reporter.CutShort():
 			c.Verdict, c.Message = check.Inconclusive, invariant.Name+" is listed under breaks, but the run ended early"
 		case invariant.Idle:
 			c.Verdict, c.Message = check.Failed, invariant.Name+" is listed under breaks, but "+invariant.Message

@@ -11,7 +11,7 @@ import (
 // waiting for its end. It implements [player.Backend].
 func (w *world) Inject(a *scenario.Action) error {
 	w.restartTargets(a)
-	effect := w.player.EffectOf(a)
+	effect := w.ledger.EffectOf(a)
 	switch {
 	case a.Link != nil:
 		return w.link(a.Link, effect)

@@ -132,7 +132,7 @@ func (sc *scenarioCluster) warnOfUnusedDelays() {
 	for _, d := range sc.delays.List() {
 		if d.node == scenario.All && (d.by.Max == 0 || !d.effect.WasHit()) {
 			path := "cluster.delays." + string(d.step)
-			sc.w.player.Warn(path, "%s had no effect: nothing waited at this step; if that is intended, use a delay step with allow_no_effect: true", path)
+			sc.w.ledger.Warn(path, "%s had no effect: nothing waited at this step; if that is intended, use a delay step with allow_no_effect: true", path)
 		}
 	}
 }

@@ -75,12 +75,12 @@ func (w *world) restart(m *member) {
 		err = m.start()
 	}
 	if err != nil {
-		w.player.AddCheck(check.Result{
+		w.observer.AddCheck(check.Result{
 			Name:    "restart",
 			Verdict: check.Inconclusive,
 			Message: fmt.Sprintf("node %s did not restart: %v", m.name, err),
 		})
 		return
 	}
-	w.player.NoteNodeIsBack(m.name)
+	w.observer.NoteNodeIsBack(m.name)
 }

@@ -46,7 +46,7 @@ func (w *world) hold(a *scenario.Action, members []*member, effect *player.Effec
 	}
 	if down := namesWithoutProcess(members, up); len(down) > 0 {
 		effect.LeftOut("down, and so not held: " + strings.Join(down, ", "))
-		w.player.StepLog.LeftOut(a, down)
+		w.observer.StepLog.LeftOut(a, down)
 	}
 
 	var failed []string
@@ -60,7 +60,7 @@ func (w *world) hold(a *scenario.Action, members []*member, effect *player.Effec
 		// Report any node that has started since up was computed, because it is not held. That can happen in a
 		// live run, before the holds are registered.
 		if !slices.Contains(up, inc) {
-			gap.reportReturn(w.player, inc.m.name)
+			gap.reportReturn(w, inc.m.name)
 		}
 	}
 	if failure != nil && len(members) > 1 {
@@ -86,22 +86,22 @@ func namesWithoutProcess(members []*member, up []*incarnation) (names []string) 
 func (m *member) reportMissedHolds() {
 	for _, d := range m.cluster.delays.List() {
 		if d.gap != nil {
-			d.gap.reportReturn(m.w.player, m.name)
+			d.gap.reportReturn(m.w, m.name)
 		}
 	}
 }
 
 // reportReturn is called when the named node is running again. If the hold skipped that node, reportReturn marks
 // the hold's step as incomplete. It does not do so if the hold is due to end, or if all faults are being ended.
-func (g *holdGap) reportReturn(p *player.Player, name string) {
+func (g *holdGap) reportReturn(w *world, name string) {
 	length := time.Duration(g.step.Delay.For)
 	expired := length > 0 && time.Since(g.began) >= length
-	if expired || g.isDue() || p.IsHealing() {
+	if expired || g.isDue() || w.player.IsHealing() {
 		return
 	}
 	if _, leftOut := g.down.LoadAndDelete(name); leftOut {
-		p.ReportIncomplete(g.step, fmt.Errorf(
-			"node %s returned at %s, and is not held; set by to delay a node across restarts", name, scenariotime.Format(p.Now())))
+		w.observer.StepIncomplete(g.step, fmt.Errorf(
+			"node %s returned at %s, and is not held; set by to delay a node across restarts", name, scenariotime.Format(w.player.Now())))
 	}
 }
 
@@ -151,7 +151,7 @@ func (inc *incarnation) releaseStep(step probe.Step) bool {
 	m.w.record.addUnchecked(history.Event{
 		Kind: history.FaultEnd, Node: m.name, Detail: "hold " + string(step), Fault: history.FaultKind(step).On(m.name),
 	})
-	m.w.player.StepLog.Released(m.name, step)
+	m.w.observer.StepLog.Released(m.name, step)
 	for _, d := range inc.holdsOf(step) {
 		m.cluster.endHold(d)
 	}

@@ -58,8 +58,8 @@ func (w *world) transferLeadership(a *scenario.Action) (wait func() error, err e
 // recordLead records the outcome of a "lead" step, for the report's table of steps and for the warning about a
 // step without effect. failure is "" if the transfer succeeded.
 func (w *world) recordLead(a *scenario.Action, began time.Duration, failure string, uncertain bool) {
-	w.player.StepLog.Transferred(a, began, failure)
-	switch effect := w.player.EffectOf(a); {
+	w.observer.StepLog.Transferred(a, began, failure)
+	switch effect := w.ledger.EffectOf(a); {
 	case failure == "":
 		effect.Hit()
 	case uncertain:

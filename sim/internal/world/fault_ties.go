@@ -47,7 +47,7 @@ func (w *world) restartTargets(a *scenario.Action) {
 		inc := w.member(m.name).current.Load()
 		missed := inc == nil || (a.Leave != nil && inc.isLeaving())
 		if missed && len(w.dueOutages(m.name)) > 0 {
-			w.player.NoteLateRestart(a, m.name)
+			w.observer.NoteStep(a, "missed node "+m.name+", whose restart was due but had not finished")
 		}
 	}
 }

@@ -46,7 +46,7 @@ func (w *world) lagNotes() (notes []result.Warning) {
 	// Find out whether every search has a row in the report's table of steps, because a report omits a note that
 	// only repeats that table. The searches of loads have no rows. It is not enough that the table exists, since a
 	// test of wlmsim fuzz has both the table and loads.
-	inRows := w.player.StepLog != nil && !w.mode.unscripted && len(w.file.Load) == 0
+	inRows := w.observer.StepLog != nil && !w.mode.unscripted && len(w.file.Load) == 0
 	for _, sc := range w.clusters() {
 		notes = append(notes, sc.lags.Notes(zero, names, inRows)...)
 	}

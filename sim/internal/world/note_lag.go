@@ -45,6 +45,6 @@ func (inc *incarnation) noteLongLag() {
 		return
 	}
 	if _, leads := inc.node.Leading(); !leads {
-		inc.m.w.player.NoteDifference(lagNote)
+		inc.m.w.observer.NoteDifference(lagNote)
 	}
 }

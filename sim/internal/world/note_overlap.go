@@ -45,7 +45,7 @@ func (sc *scenarioCluster) watchOverlap(c cluster.Command) (done func(error)) {
 	u := sc.overlaps.begin()
 	return func(err error) {
 		if overlap := sc.overlaps.end(u); err == nil && overlap >= notableOverlap {
-			sc.w.player.NoteDifference(overlapNote)
+			sc.w.observer.NoteDifference(overlapNote)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/node"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -66,6 +67,9 @@ func (a *Alone) Judge() *result.Result {
 	a.w.judge(a.result, a.w.readFacts(took, unsettled))
 	return a.result
 }
+
+// StepChecks returns the checks that have failed or were inconclusive so far, without those of the invariants.
+func (a *Alone) StepChecks() []check.Result { return a.w.reporter.StepChecks() }
 
 // DeniedNeedlessly returns the searches to which the plugin's limiter has denied a free permit. It must be called
 // after [Alone.Judge].

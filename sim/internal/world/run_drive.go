@@ -86,7 +86,7 @@ func (w *world) runBody(ended chan<- error) {
 // down as if the function had returned, unless the test has cancelled it. The scenario's remaining steps and
 // its expectations are left out, since they may rely on work that the function never did.
 func (w *world) abort(err error) *steplog.Aborted {
-	aborted := &steplog.Aborted{Err: err, Rows: w.player.StepRows(nil)}
+	aborted := &steplog.Aborted{Err: err, Rows: w.reporter.StepRows(nil)}
 	w.exceededLimit.Store(errors.Is(err, player.ErrTooLong))
 	_, panicked := errors.AsType[*panicError](err)
 	endedByTest := panicked || errors.Is(err, ErrExited)

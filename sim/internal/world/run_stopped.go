@@ -124,8 +124,8 @@ func (w *world) stopWith(r *result.Result) {
 	}
 	w.useFileNamesAndTimes(checks)
 	checks = append(checks, w.checkBreaks(checks)...)
-	checks = append(checks, w.player.ReportSoFar(r, now, notReached)...)
-	r.Warn(w.player.Warnings()...)
+	checks = append(checks, w.reporter.ReportSoFar(r, now, notReached)...)
+	r.Warn(w.ledger.Warnings()...)
 	r.Add(result.Of(checks)...)
 	w.reportRowsAndLimits(r)
 	if !w.mode.realTime {

@@ -37,6 +37,9 @@ type world struct {
 	// player decides when the scenario's steps and loads happen, and calls the world to carry them
 	// out. [world.startPlayer] creates it, before any node starts.
 	player *player.Player
+	// observer keeps what explains the run, and reporter makes the result from that.
+	observer *player.Observer
+	reporter *player.Reporter
 
 	local   *scenarioCluster   // local is the cluster that the scenario describes under "cluster".
 	remotes []*scenarioCluster // remotes are the targets of cross-cluster searches.

@@ -143,3 +143,9 @@ func limitIn(reason string) outcome.Outcome {
 	}
 	return outcome.Throttled
 }
+
+// These are the error reasons of a step's request that gets no response.
+const (
+	ReasonRefused = "connection refused" // The client could not connect to the node.
+	ReasonGaveUp  = "the client gave up" // The client disconnected before the response.
+)

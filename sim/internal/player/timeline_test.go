@@ -15,12 +15,12 @@ import (
 // periodsOf plays a scenario, and returns the time and description of each period.
 func periodsOf(t *testing.T, text string) (periods []string) {
 	synctest.Test(t, func(t *testing.T) {
-		p, _ := start(t.Context(), t, text)
+		p, reporter, _ := start(t.Context(), t, text)
 		defer p.Close()
 		require.NoError(t, p.Play(player.Body{}))
 		require.True(t, p.Drain(time.Second, nil))
 		var r result.Result
-		p.Report(&r)
+		reporter.Report(&r)
 		for _, period := range r.Timeline.Periods {
 			periods = append(periods, fmt.Sprintf("%v..%v %s", period.From, period.To, period.Description))
 		}
