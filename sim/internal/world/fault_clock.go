@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/wlmsim/wlmsim/sim/internal/player"
+	"github.com/wlmsim/wlmsim/sim/internal/player/observer"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -17,7 +17,7 @@ type wallClock struct{ skew atomic.Pointer[clockSkew] }
 // whether the node has read the shifted clock.
 type clockSkew struct {
 	by     time.Duration
-	effect *player.Effect
+	effect *observer.Effect
 }
 
 func (c *wallClock) now() time.Time {
@@ -32,7 +32,7 @@ func (c *wallClock) now() time.Time {
 // setClock performs a scenario's "clock" step, which shifts a node's timestamps by an offset. It
 // records in effect whether the step did anything, so that the run can warn if not. A new offset
 // other than 0 only counts once the node reads its clock.
-func (w *world) setClock(c *scenario.Clock, effect *player.Effect) error {
+func (w *world) setClock(c *scenario.Clock, effect *observer.Effect) error {
 	members, err := w.resolve(c.Node)
 	if err != nil {
 		return err

@@ -6,7 +6,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/history"
-	"github.com/wlmsim/wlmsim/sim/internal/player"
+	"github.com/wlmsim/wlmsim/sim/internal/player/observer"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -121,7 +121,7 @@ func (sc *scenarioCluster) applyClusterDelays() {
 	configured(linkFaultType(&sc.file.Cluster.Network))
 	for step, by := range sc.file.Cluster.Delays {
 		configured(history.Fault{Kind: history.FaultKind(step)})
-		sc.delays.Add(&delay{node: scenario.All, step: probe.Step(step), by: by, effect: &player.Effect{}})
+		sc.delays.Add(&delay{node: scenario.All, step: probe.Step(step), by: by, effect: &observer.Effect{}})
 		sc.mayDelaySteps = true
 	}
 }

@@ -7,12 +7,13 @@ import (
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/player"
+	"github.com/wlmsim/wlmsim/sim/internal/player/observer"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // crash performs a scenario's "crash" step. It kills the nodes, and restarts them when the step
 // ends. It skips nodes that are already down.
-func (w *world) crash(c *scenario.Crash, effect *player.Effect) error {
+func (w *world) crash(c *scenario.Crash, effect *observer.Effect) error {
 	members, err := w.resolve(c.Node)
 	if err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/player"
 	"github.com/wlmsim/wlmsim/sim/internal/player/load"
+	"github.com/wlmsim/wlmsim/sim/internal/player/observer"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -24,7 +25,7 @@ type delay struct {
 	// gap has the nodes that the scenario step skipped because they were down. All holds of that step share it. It
 	// is nil for other delays.
 	gap    *holdGap
-	effect *player.Effect
+	effect *observer.Effect
 
 	// fault is the player's record of a hold that a scenario step has injected. It is nil for other delays.
 	fault      *player.Fault
@@ -49,7 +50,7 @@ type delay struct {
 // delay performs a scenario's "delay" step. Depending on the step, it slows down the nodes' disks or
 // shard searches, holds back their incoming gossip, or makes their goroutines wait at a named point in
 // their code.
-func (w *world) delay(a *scenario.Action, effect *player.Effect) error {
+func (w *world) delay(a *scenario.Action, effect *observer.Effect) error {
 	d := a.Delay
 	members, err := w.resolve(d.Node)
 	if err != nil {
@@ -60,7 +61,7 @@ func (w *world) delay(a *scenario.Action, effect *player.Effect) error {
 	}
 	if d.By != nil && d.By.Max == 0 {
 		effect.Miss("by is 0s")
-		effect = &player.Effect{} // A delay of 0s does nothing. Recording into a throwaway effect keeps the warning that says so.
+		effect = &observer.Effect{} // A delay of 0s does nothing. Recording into a throwaway effect keeps the warning that says so.
 	}
 
 	for _, m := range members {
@@ -89,7 +90,7 @@ func (w *world) delay(a *scenario.Action, effect *player.Effect) error {
 
 // slowShards makes the node's shard searches occupy their threads for longer. The fault stays in force if the node
 // restarts.
-func (m *member) slowShards(d *scenario.Delay, effect *player.Effect) {
+func (m *member) slowShards(d *scenario.Delay, effect *observer.Effect) {
 	effect.Miss("no shard was searched on %s while it was in force", d.Node)
 	end := m.slowdown.Add(time.Duration(d.By.Min), time.Duration(d.By.Max))
 	fault := &player.Fault{Text: "shards of " + m.name + " slow", Type: history.ShardsFault.On(m.name)}
@@ -104,7 +105,7 @@ func (m *member) slowShards(d *scenario.Delay, effect *player.Effect) {
 
 // slowStep makes each of the node's goroutines sleep for a random duration when it reaches d.Step. The fault stays
 // in force if the node restarts.
-func (m *member) slowStep(d *scenario.Delay, effect *player.Effect) {
+func (m *member) slowStep(d *scenario.Delay, effect *observer.Effect) {
 	injected := &delay{node: m.name, step: d.Step, filter: m.w.player.FilterOf(d), by: *d.By, effect: effect}
 	m.cluster.startDelay(injected, d, func() { m.cluster.delays.Remove(injected) })
 }

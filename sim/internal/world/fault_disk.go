@@ -8,6 +8,7 @@ import (
 	"github.com/wlmsim/wlmsim/internal/splitmix"
 	"github.com/wlmsim/wlmsim/sim/internal/player"
 	"github.com/wlmsim/wlmsim/sim/internal/player/load"
+	"github.com/wlmsim/wlmsim/sim/internal/player/observer"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -17,7 +18,7 @@ var errNoSpace = errors.New("no space left on device")
 // diskFault holds the faults of one node's disk, which delay writes or make them fail.
 type diskFault struct {
 	seed   splitmix.Stream
-	full   player.InForce[player.Effect]
+	full   player.InForce[observer.Effect]
 	slow   player.InForce[slowDisk] // If several of these faults are in force, the newest one applies.
 	writes atomic.Uint64            // writes counts the delayed writes. The count seeds each write's random delay.
 
@@ -25,7 +26,7 @@ type diskFault struct {
 }
 
 // free ends one of the faults that make the disk full.
-func (d *diskFault) free(fault *player.Effect) {
+func (d *diskFault) free(fault *observer.Effect) {
 	d.freedAt.Store(new(time.Now()))
 	d.full.Remove(fault)
 }
@@ -43,7 +44,7 @@ func (d *diskFault) wasFullSince(t time.Time) bool {
 // records whether any write was delayed.
 type slowDisk struct {
 	by     scenario.Range
-	effect *player.Effect
+	effect *observer.Effect
 }
 
 // noWrite is the reason that the user is given when a disk fault had no effect.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/player"
+	"github.com/wlmsim/wlmsim/sim/internal/player/observer"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -13,12 +14,12 @@ import (
 type countFault struct {
 	node   string
 	group  string // group is the ID of the affected group, or "" for all groups.
-	effect *player.Effect
+	effect *observer.Effect
 }
 
 // fail performs a scenario's "fail" step. Depending on the step, either the nodes' disks become
 // full, or the nodes get an error whenever they count a throttled search.
-func (w *world) fail(f *scenario.Fail, effect *player.Effect) error {
+func (w *world) fail(f *scenario.Fail, effect *observer.Effect) error {
 	members, err := w.resolve(f.Node)
 	if err != nil {
 		return err
@@ -40,7 +41,7 @@ func (w *world) fail(f *scenario.Fail, effect *player.Effect) error {
 
 // failCounts makes a node get an error whenever it counts a throttled search, until the scenario
 // step f ends. If f names a group, only that group's searches are affected.
-func (sc *scenarioCluster) failCounts(node string, f *scenario.Fail, effect *player.Effect) {
+func (sc *scenarioCluster) failCounts(node string, f *scenario.Fail, effect *observer.Effect) {
 	effect.Miss("no throttled search was to be counted there while it was in force")
 	injected := &countFault{node: node, effect: effect}
 	if f.Group != "" {

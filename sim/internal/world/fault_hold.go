@@ -10,7 +10,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/internal/scenariotime"
 	"github.com/wlmsim/wlmsim/sim/history"
-	"github.com/wlmsim/wlmsim/sim/internal/player"
+	"github.com/wlmsim/wlmsim/sim/internal/player/observer"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -30,7 +30,7 @@ type holdGap struct {
 // hold performs a "delay" step that blocks goroutines, on each of the members that is running. It fails if none is
 // running, or if a running member cannot be held, for example because it is held already. The other members are
 // held even then.
-func (w *world) hold(a *scenario.Action, members []*member, effect *player.Effect) error {
+func (w *world) hold(a *scenario.Action, members []*member, effect *observer.Effect) error {
 	up := running(members)
 	if len(up) == 0 {
 		return fmt.Errorf("node %s is down", members[0].name)
@@ -106,7 +106,7 @@ func (g *holdGap) reportReturn(w *world, name string) {
 }
 
 // holdStep blocks the node's goroutines that reach d.Step, until the fault ends.
-func (inc *incarnation) holdStep(d *scenario.Delay, gap *holdGap, effect *player.Effect) error {
+func (inc *incarnation) holdStep(d *scenario.Delay, gap *holdGap, effect *observer.Effect) error {
 	m := inc.m
 	injected := &delay{node: m.name, step: d.Step, filter: m.w.player.FilterOf(d), heldOn: inc, gap: gap, effect: effect}
 	resume := injected.endDueHolds()

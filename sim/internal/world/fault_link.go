@@ -10,13 +10,14 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/player"
+	"github.com/wlmsim/wlmsim/sim/internal/player/observer"
 	"github.com/wlmsim/wlmsim/sim/netsim"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // link performs a scenario's "link" step, which partitions sets of nodes from each other or
 // degrades the network between them.
-func (w *world) link(l *scenario.Link, effect *player.Effect) error {
+func (w *world) link(l *scenario.Link, effect *observer.Effect) error {
 	sides, err := w.sides(l.Sides)
 	if err != nil {
 		return err
@@ -202,7 +203,7 @@ type linkFault struct {
 	links      map[[2]string]bool // Each key is a pair of a sender and a receiver.
 	values     netsim.Faults      // values is the cluster's normal link behavior, overridden by stepValues.
 	stepValues scenario.Network   // stepValues has only the values that the scenario's step sets explicitly.
-	effect     *player.Effect
+	effect     *observer.Effect
 	areRemote  func(a, b string) bool // This is [world.areRemote], or nil if the fault is permanent.
 }
 

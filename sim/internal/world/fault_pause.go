@@ -7,6 +7,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/player"
+	"github.com/wlmsim/wlmsim/sim/internal/player/observer"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -16,7 +17,7 @@ import (
 const pausedBacklog = 1 << 20
 
 // pause performs a scenario's "pause" step. It skips nodes that are down.
-func (w *world) pause(p *scenario.Pause, effect *player.Effect) error {
+func (w *world) pause(p *scenario.Pause, effect *observer.Effect) error {
 	members, err := w.resolve(p.Node)
 	if err != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/live"
 	"github.com/wlmsim/wlmsim/sim/internal/live/livenet"
 	"github.com/wlmsim/wlmsim/sim/internal/player"
+	"github.com/wlmsim/wlmsim/sim/internal/player/observer"
 	"github.com/wlmsim/wlmsim/sim/netsim"
 	"github.com/wlmsim/wlmsim/sim/node"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -35,7 +36,7 @@ type socketNetwork struct {
 // whether any message was affected.
 type socketFault struct {
 	*livenet.Fault
-	effect *player.Effect
+	effect *observer.Effect
 }
 
 // An endpoint holds the sockets of a node, from one start until it crashes or stops.

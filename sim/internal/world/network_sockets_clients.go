@@ -12,6 +12,7 @@ import (
 	"github.com/wlmsim/wlmsim/coordinator/rest"
 	"github.com/wlmsim/wlmsim/sim/internal/player"
 	"github.com/wlmsim/wlmsim/sim/internal/player/load"
+	"github.com/wlmsim/wlmsim/sim/internal/player/observer"
 	"github.com/wlmsim/wlmsim/sim/node"
 )
 
@@ -40,7 +41,7 @@ type exchange struct {
 	recorded  bool // The sender records this search's events, so the node must not; see [player.Recorded].
 	// receipt is where the node's side notes which version a write has produced. It is nil unless
 	// the request is a write of a scenario step.
-	receipt *player.Receipt
+	receipt *observer.Receipt
 	resent  func(error)   // This tells the sender that the node has sent its write again; see [node.OnResend].
 	arrive  func()        // The handler calls this when the request has reached the node.
 	handled chan struct{} // handled is closed when the handler has returned.
@@ -90,7 +91,7 @@ func (c *socketClients) handle(inc *incarnation, w http.ResponseWriter, r *http.
 		r = r.WithContext(player.WithRecorded(r.Context()))
 	}
 	if x.receipt != nil {
-		r = r.WithContext(player.WithReceipt(r.Context(), x.receipt))
+		r = r.WithContext(observer.WithReceipt(r.Context(), x.receipt))
 	}
 	x.arrive()
 	inc.node.ServeHTTP(w, r.WithContext(node.OnResend(r.Context(), x.resent)))
@@ -109,7 +110,7 @@ func (n socketNode) send(ctx context.Context, message load.Message) load.Reply {
 		id:        rand.Text(),
 		transport: c.transport,
 		recorded:  player.Recorded(ctx),
-		receipt:   player.ReceiptOf(ctx),
+		receipt:   observer.ReceiptOf(ctx),
 		resent:    func(earlier error) { node.Resent(ctx, earlier) },
 		arrive:    n.arrive,
 		handled:   make(chan struct{}),

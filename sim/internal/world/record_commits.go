@@ -8,7 +8,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
-	"github.com/wlmsim/wlmsim/sim/internal/player"
+	"github.com/wlmsim/wlmsim/sim/internal/player/observer"
 	"github.com/wlmsim/wlmsim/sim/node"
 )
 
@@ -59,10 +59,10 @@ func (l *commitLog) latest() *commit {
 }
 
 // watch finds out where in the sequence of commits a command takes effect. It is called just before the
-// command is proposed, and the caller passes the outcome to done. If ctx has a [player.Receipt], done fills
+// command is proposed, and the caller passes the outcome to done. If ctx has a [observer.Receipt], done fills
 // it in.
 func (l *commitLog) watch(ctx context.Context, c cluster.Command) (done func(*rest.Result, error)) {
-	receipt, start := player.ReceiptOf(ctx), l.latest()
+	receipt, start := observer.ReceiptOf(ctx), l.latest()
 	return func(result *rest.Result, err error) {
 		switch {
 		case receipt == nil || start == nil:

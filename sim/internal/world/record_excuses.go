@@ -90,7 +90,7 @@ func (d *delay) tellHoldEnds() {
 	}
 	d.tellHold(history.FaultEnd)
 	if d.fault != nil {
-		d.heldOn.m.w.observer.NoteEffectEnded(&d.fault.FaultRecord, d.heldOn.hasEnded())
+		d.heldOn.m.w.observer.NoteEffectEnded(&d.fault.Fault, d.heldOn.hasEnded())
 	}
 }
 

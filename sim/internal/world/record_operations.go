@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/check"
-	"github.com/wlmsim/wlmsim/sim/internal/player"
+	"github.com/wlmsim/wlmsim/sim/internal/player/observer"
 )
 
 // operationLog holds the finished writes and reads of one cluster's groups, for the linearizability
@@ -23,7 +23,7 @@ type loggedOperation struct {
 	version uint64 // A successful write produced this version of the cluster state. Otherwise it is 0.
 	// receipt tells at the end of the run whether a write of unknown outcome was committed. It is nil unless a
 	// step has sent the write, or the write is the earlier copy of one that was sent again.
-	receipt *player.Receipt
+	receipt *observer.Receipt
 }
 
 // sortKey returns the version that a write has produced. For a write of unknown outcome to which no commit

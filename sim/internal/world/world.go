@@ -13,6 +13,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/player"
+	"github.com/wlmsim/wlmsim/sim/internal/player/observer"
 	"github.com/wlmsim/wlmsim/sim/internal/player/observer/holders"
 	"github.com/wlmsim/wlmsim/sim/internal/world/deadlock"
 	"github.com/wlmsim/wlmsim/sim/netsim"
@@ -38,8 +39,8 @@ type world struct {
 	// out. [world.startPlayer] creates it, before any node starts.
 	player *player.Player
 	// observer keeps what explains the run, and reporter makes the result from that.
-	observer *player.Observer
-	reporter *player.Reporter
+	observer *observer.Observer
+	reporter *observer.Reporter
 
 	local   *scenarioCluster   // local is the cluster that the scenario describes under "cluster".
 	remotes []*scenarioCluster // remotes are the targets of cross-cluster searches.

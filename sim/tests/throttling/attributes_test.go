@@ -111,7 +111,7 @@ func testAttribute(t *testing.T, attribute throttleby.Attribute, example attribu
 	t.Run("warnings", func(t *testing.T) {
 		assert.Empty(t, ofLoads.Warnings(), "see scenario.File.Senders and sim/scenario/warn_principals.go")
 		assert.Empty(t, ofTrace.Warnings(), "see sim/scenario/warn_principals.go")
-		assert.Empty(t, r.Warnings, "see sim/internal/player")
+		assert.Empty(t, r.Warnings, "see sim/internal/player/observer")
 	})
 	t.Run("owner", func(t *testing.T) {
 		steps := "steps:\n  - {at: 0s, search: s, group: g, via: m1, " + named(example.keys, "busy") + "}\n" +
@@ -134,7 +134,7 @@ func testAttribute(t *testing.T, attribute throttleby.Attribute, example attribu
 	t.Run("explanation", func(t *testing.T) {
 		require.NotEmpty(t, r.Timeline.Explanations, "see sim/internal/player/observer/holders")
 		assert.Contains(t, r.Timeline.Explanations[0].Description, attribute.Noun[1:]+` "busy" reached the limit of group "g" on m1`,
-			"see Player.TrackHolders and Principals.of")
+			"see Observer.TrackHolders and Principals.of")
 	})
 	t.Run("page", func(t *testing.T) {
 		assert.Equal(t, []string{busyBucket, quietBucket}, bucketsOnPage(t, replayed),

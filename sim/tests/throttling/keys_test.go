@@ -105,12 +105,12 @@ func testKey(t *testing.T, key string, example keyExample) {
 		assert.Equal(t, with.Searches.Refused, r.Searches.Refused,
 			"see scenario.Group.Update and sim/internal/player/write_group.go")
 		assert.Contains(t, r.Timeline.Changes[0].Description, fmt.Sprintf("%s=%d", key, example.value),
-			"see changeText in sim/internal/player/report_changes.go")
+			"see changeText in sim/internal/player/observer/changes.go")
 	})
 	t.Run("checks", func(t *testing.T) { assertChecked(t, with) })
 	t.Run("warnings", func(t *testing.T) {
 		assert.Empty(t, f.Warnings(), "see sim/scenario")
-		assert.Empty(t, with.Warnings, "see sim/internal/player")
+		assert.Empty(t, with.Warnings, "see sim/internal/player/observer")
 	})
 	t.Run("without a limit", func(t *testing.T) {
 		// A key that cannot stand alone may be an error, but must not vanish.
@@ -124,7 +124,7 @@ func testKey(t *testing.T, key string, example keyExample) {
 	})
 	t.Run("table of loads", func(t *testing.T) {
 		assert.Regexp(t, showsValue, with.LoadDetails[0].Met[0].Description,
-			"see probe.Values, which reportStep in coordinator/search.go fills, and Player.SawStep")
+			"see probe.Values, which reportStep in coordinator/search.go fills, and Observer.SawStep")
 	})
 	t.Run("explanation", func(t *testing.T) {
 		require.NotEmpty(t, with.Timeline.Explanations, "see sim/internal/player/observer/holders")
