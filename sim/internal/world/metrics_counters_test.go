@@ -76,6 +76,6 @@ expect:
 			return strings.Contains(note.Message, metric+" had nothing to count")
 		})
 		require.Equal(t, r.Checks[i].Verdict == check.Passed, noted,
-			"%s is %s: see shardStats in sim/internal/player/notes.go", metric, r.Checks[i].Found)
+			"%s is %s: see shardStats in sim/internal/player/observer/notes.go", metric, r.Checks[i].Found)
 	}
 }

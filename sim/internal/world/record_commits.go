@@ -59,7 +59,7 @@ func (l *commitLog) latest() *commit {
 }
 
 // watch finds out where in the sequence of commits a command takes effect. It is called just before the
-// command is proposed, and the caller passes the outcome to done. If ctx has a [observer.Receipt], done fills
+// command is proposed, and the caller passes the outcome to done. If ctx has an [observer.Receipt], done fills
 // it in.
 func (l *commitLog) watch(ctx context.Context, c cluster.Command) (done func(*rest.Result, error)) {
 	receipt, start := observer.ReceiptOf(ctx), l.latest()

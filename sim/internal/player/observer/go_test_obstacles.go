@@ -11,8 +11,8 @@ import (
 )
 
 // DescribeObstacles lists what a Go test that has given up may have been waiting for, one line for each: the pauses,
-// network faults and crashes that are in force, and then holds, which
-// describes where the nodes' goroutines are blocked.
+// network faults and crashes that are in force. The argument holds, which describes where the nodes' goroutines are
+// blocked, comes last.
 func (rep *Reporter) DescribeObstacles(holds string) string {
 	var lines []string
 	faults := rep.run.Faults()

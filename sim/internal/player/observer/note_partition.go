@@ -41,8 +41,8 @@ func (o *Observer) IsFirstLoss(from, to string) bool {
 
 // sawDeclaredDead records that one node has declared another dead. If a partition lasts long enough for that, live
 // nodes would fail their requests too, so a request that it has lost needs no note.
-func (o *Observer) sawDeclaredDead(observer, subject string) {
-	for _, link := range o.partitionedLinks(observer, subject) {
+func (o *Observer) sawDeclaredDead(judge, subject string) {
+	for _, link := range o.partitionedLinks(judge, subject) {
 		o.differences.deadLinks.Store(link, true)
 	}
 }

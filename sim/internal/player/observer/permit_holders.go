@@ -28,7 +28,7 @@ func (o *Observer) TrackHolders(view func() holders.Cluster) *holders.Tracker {
 		o.changes.marks.add(c.from)
 	}
 	o.holders = holders.New(holders.Config{
-		HolderOf: o.holderNames(), Charged: o.names.Charged, Cluster: view,
+		HolderOf: o.holderNames(), Charged: o.run.Charged, Cluster: view,
 		MaySwallow: o.script.Switches.CountFailure == wlm.FailureSwallowsRejection,
 	})
 	return o.holders

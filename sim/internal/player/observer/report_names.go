@@ -12,15 +12,15 @@ import (
 // Names returns a map that translates the identifiers in the event history to readable names. Its keys
 // are the IDs of groups and the hashes of users and roles; see [result.Result.Names].
 func (rep *Reporter) Names() map[string]string {
-	all := rep.names.GroupNames()
-	maps.Copy(all, rep.names.Principals())
+	all := rep.run.GroupNames()
+	maps.Copy(all, rep.run.Principals())
 	return all
 }
 
 // NameReplacer returns a replacer for the messages of checks, which know only the event history. It
 // turns the IDs of groups into their names, and the hashes of users and roles into quoted names.
 func (rep *Reporter) NameReplacer() *strings.Replacer {
-	groups, names := rep.names.GroupNames(), rep.Names()
+	groups, names := rep.run.GroupNames(), rep.Names()
 	var pairs []string
 	for _, id := range slices.Sorted(maps.Keys(names)) {
 		if name, isGroup := groups[id]; isGroup {

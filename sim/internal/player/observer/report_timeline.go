@@ -130,7 +130,7 @@ func (rep *Reporter) periods(all []change, end, stoppedAt time.Duration) ([]resu
 		periods = append(periods, one)
 	}
 
-	explanations := rep.holders.Explain(periods, rep.names.GroupNames())
+	explanations := rep.holders.Explain(periods, rep.run.GroupNames())
 	return periods, explanations
 }
 

@@ -70,7 +70,8 @@ func suspect(g bubble.Goroutine) bool {
 	library := hasPrefix(g.At,
 		"github.com/hashicorp/", "go.etcd.io/", "net/", "net.", "io.", "context.", "testing", "internal/")
 	simulator := hasPrefix(name,
-		"internal/goruntime/bubble.", "sim/explore.", "sim/internal/world.", "sim/netsim.", "sim/internal/player.", "sim/internal/player/load.")
+		"internal/goruntime/bubble.", "sim/explore.", "sim/internal/world.", "sim/netsim.",
+		"sim/internal/player.", "sim/internal/player/")
 	idle := g.At == g.Entry && hasPrefix(g.State, "select", "sleep", "chan receive") ||
 		hasPrefix(name, "sim/node.(*Node).await", "cluster/replica.(*transport).sleep")
 	// Ignore an iter.Pull iterator that waits for its caller, and a caller that waits for its iterator. If the
