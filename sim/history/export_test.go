@@ -1,3 +1,6 @@
 package history
 
-const MaxLine = maxLine
+const (
+	MaxLine     = maxLine
+	ChunkEvents = chunkEvents
+)

@@ -1,0 +1,125 @@
+package history
+
+import (
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster/probe"
+)
+
+// List holds many events in little memory. An [Event] takes about 300 bytes, but most of its fields are zero, or
+// equal to those of an earlier event. So a list stores each distinct value once, and needs about 50 bytes per event.
+//
+// The zero value is an empty list. [List.Append] must not be called concurrently with another method.
+type List struct {
+	length int
+	chunks [][]record // all chunks but the last are full
+
+	texts   table[string]
+	buckets table[bucketFields]
+	counts  table[countFields]
+	values  table[probe.Values]
+	rests   table[Event]
+}
+
+// record is an event in a [List]. Its fields from search on are indexes in the list's tables. Fields that vary
+// independently have separate tables, because one table would need an entry for each combination.
+type record struct {
+	at, sent       time.Duration
+	search, detail uint32
+	bucket         uint32
+	counts         uint32
+	values         uint32
+	rest           uint32 // the event without the fields above, so that a new field of Event is never lost
+}
+
+type bucketFields struct {
+	group  string
+	bucket uint64
+}
+
+type countFields struct {
+	version     uint64
+	held, limit int
+}
+
+// chunkEvents is the number of events per chunk. Chunks avoid copying all events when the list grows.
+const chunkEvents = 4096
+
+// ListOf returns a list of the events.
+func ListOf(events []Event) *List {
+	l := &List{}
+	for _, e := range events {
+		l.Append(e)
+	}
+	return l
+}
+
+// Len returns the number of events.
+func (l *List) Len() int { return l.length }
+
+// Append adds an event at the end.
+func (l *List) Append(e Event) {
+	r := record{
+		at: cut(&e.At), sent: cut(&e.Sent),
+		search: l.texts.add(cut(&e.Search)),
+		detail: l.texts.add(cut(&e.Detail)),
+		bucket: l.buckets.add(bucketFields{cut(&e.Group), cut(&e.Bucket)}),
+		counts: l.counts.add(countFields{cut(&e.Version), cut(&e.Held), cut(&e.Limit)}),
+		values: l.values.add(cut(&e.Values)),
+	}
+	e.Seq -= uint64(l.length) // This difference is the same for all events of a history.
+	r.rest = l.rests.add(e)
+
+	if l.length%chunkEvents == 0 {
+		// The first chunk starts without capacity, because most lists are short.
+		l.chunks = append(l.chunks, make([]record, 0, min(l.length, chunkEvents)))
+	}
+	last := &l.chunks[len(l.chunks)-1]
+	*last = append(*last, r)
+	l.length++
+}
+
+// cut returns the value of a field, and sets the field to zero.
+func cut[T any](field *T) (value T) {
+	value, *field = *field, value
+	return value
+}
+
+// Event returns a copy of the event at index i. It panics if there is no such event.
+func (l *List) Event(i int) *Event {
+	// This function is short enough to be inlined, so the copy is on the caller's stack unless the caller keeps it.
+	e := new(Event)
+	l.unpack(i, e)
+	return e
+}
+
+func (l *List) unpack(i int, e *Event) {
+	r := &l.chunks[i/chunkEvents][i%chunkEvents]
+	*e = l.rests.all[r.rest]
+	e.At, e.Sent, e.Seq = r.at, r.sent, e.Seq+uint64(i)
+	e.Search, e.Detail = l.texts.all[r.search], l.texts.all[r.detail]
+	b, c := &l.buckets.all[r.bucket], &l.counts.all[r.counts]
+	e.Group, e.Bucket = b.group, b.bucket
+	e.Version, e.Held, e.Limit = c.version, c.held, c.limit
+	e.Values = l.values.all[r.values]
+}
+
+// table numbers distinct values. The zero value is an empty table.
+type table[T comparable] struct {
+	all     []T
+	indexes map[T]uint32
+}
+
+// add returns the index of a value in t.all, and appends the value if it is new.
+func (t *table[T]) add(value T) uint32 {
+	index, found := t.indexes[value]
+	if found {
+		return index
+	}
+	if t.indexes == nil {
+		t.indexes = map[T]uint32{}
+	}
+	index = uint32(len(t.all))
+	t.all, t.indexes[value] = append(t.all, value), index
+	return index
+}
