@@ -30,12 +30,12 @@ var files embed.FS
 // what was left out. openHistory opens the history of a run, or returns [fs.ErrNotExist].
 func Write(w io.Writer, results []*result.Result, openHistory func(*result.Result) (fs.File, error)) error {
 	results = withSummaries(results)
-	var page bytes.Buffer
-	page.Write(embedded("page.html"))
-	writePlainVerdicts(&page, results)
-	fmt.Fprintf(&page, "<style>%s%s</style>\n", embedded("uplot/uPlot.min.css"), embedded("style.css"))
+	var head bytes.Buffer
+	head.Write(embedded("page.html"))
+	writePlainVerdicts(&head, results)
+	fmt.Fprintf(&head, "<style>%s%s</style>\n", embedded("uplot/uPlot.min.css"), embedded("style.css"))
 	scripts := []string{"uplot/uPlot.iife.min.js", "elements.js", "searches.js", "curve.js", "data.js", "profiles.js", "list.js", "lanes.js", "panel.js", "race.js", "loads.js", "latency.js", "holders.js", "steps.js", "drawn.js", "entries.js", "permits.js", "run_charts.js", "run_steps.js", "run.js", "size.js", "page.js"}
-	room := maxBytes - page.Len()
+	room := maxBytes - head.Len()
 	for _, name := range scripts {
 		room -= len(embedded(name)) + 100
 	}
@@ -45,8 +45,10 @@ func Write(w io.Writer, results []*result.Result, openHistory func(*result.Resul
 	if err != nil {
 		return err
 	}
+	// The packed texts can have megabytes, so they are joined only once. A growing buffer would copy them repeatedly.
+	parts := [][]byte{head.Bytes()}
 	add := func(id string, text []byte) {
-		fmt.Fprintf(&page, "<script type=\"text/plain\" id=%q>%s</script>\n", id, text)
+		parts = append(parts, fmt.Appendf(nil, "<script type=\"text/plain\" id=%q>", id), text, []byte("</script>\n"))
 		room -= len(text) + 100
 	}
 	add("results", texts.results)
@@ -76,12 +78,13 @@ func Write(w io.Writer, results []*result.Result, openHistory func(*result.Resul
 		}
 	}
 
-	fmt.Fprintf(&page, "<script type=\"application/json\" id=\"about\">%s</script>\n", about)
-	fmt.Fprintf(&page, "<!-- uPlot:\n%s-->\n", embedded("uplot/LICENSE"))
+	var tail bytes.Buffer
+	fmt.Fprintf(&tail, "<script type=\"application/json\" id=\"about\">%s</script>\n", about)
+	fmt.Fprintf(&tail, "<!-- uPlot:\n%s-->\n", embedded("uplot/LICENSE"))
 	for _, name := range scripts {
-		fmt.Fprintf(&page, "<script>%s</script>\n", embedded(name))
+		fmt.Fprintf(&tail, "<script>%s</script>\n", embedded(name))
 	}
-	_, err = page.WriteTo(w)
+	_, err = w.Write(slices.Concat(append(parts, tail.Bytes())...))
 	return err
 }
 
