@@ -12,14 +12,15 @@ import (
 // Narrator describes the events of a run or a schedule. It has read them all, so an event's description can depend
 // on earlier and later events. Its methods take the index of an event.
 type Narrator struct {
-	events []history.Event
+	events *history.List
 	facts  []facts // one for each event
+	// These maps have the facts that most events lack, by the index of the event.
+	permits map[int]*nodestate.Permit
+	lags    map[int]*Lag
 }
 
 type facts struct {
 	admission   *Admission
-	permit      *nodestate.Permit
-	lag         *Lag
 	posthumous  bool
 	hasNamesake bool
 	hasCounters bool // The event's group has counters on its node afterwards.
@@ -36,17 +37,20 @@ type Lag struct {
 
 // New reads the events, which must be complete from the start of the nodes. The caller must not change them
 // afterwards.
-func New(events []history.Event) *Narrator {
-	n := &Narrator{events: events, facts: make([]facts, len(events))}
+func New(events *history.List) *Narrator {
+	n := &Narrator{events: events, facts: make([]facts, events.Len()), permits: map[int]*nodestate.Permit{}, lags: map[int]*Lag{}}
 	nodes := nodestate.New(nil)
 	admissions := map[string]*Admission{} // by search name; a repetition replaces the earlier admission
 	lags := map[*nodestate.Process]*Lag{} // the lags that have not ended
-	for i := range events {
-		e, f := &events[i], &n.facts[i]
+	for i := range events.Len() {
+		e, f := events.Event(i), &n.facts[i]
 		effect := nodes.Observe(e)
-		f.posthumous, f.permit = effect.Posthumous, effect.Permit
+		f.posthumous = effect.Posthumous
 		if f.posthumous {
 			continue
+		}
+		if effect.Permit != nil {
+			n.permits[i] = effect.Permit
 		}
 		process := nodes.Process(e.Node)
 		f.hasNamesake = e.Kind == history.NodeStarted && nodes.Namesake(e.Node) != nil
@@ -79,11 +83,11 @@ func followAdmission(e *history.Event, admissions map[string]*Admission) *Admiss
 }
 
 func (n *Narrator) followLag(i int, process *nodestate.Process, open map[*nodestate.Process]*Lag) {
-	e, lag := &n.events[i], open[process]
+	e, lag := n.events.Event(i), open[process]
 	switch kind := probe.Step(e.Kind); {
 	case kind == probe.ApplierPublished:
-		n.facts[i].lag = &Lag{End: len(n.events)}
-		open[process] = n.facts[i].lag
+		n.lags[i] = &Lag{End: n.events.Len()}
+		open[process] = n.lags[i]
 	case lag == nil:
 	case kind == probe.MapWriteEnd && n.facts[i].hasCounters:
 		lag.NewGroups, lag.CountersCreated = append(lag.NewGroups, e.Group), i
@@ -101,10 +105,10 @@ func (n *Narrator) Posthumous(i int) bool { return n.facts[i].posthumous }
 func (n *Narrator) Admission(i int) *Admission { return n.facts[i].admission }
 
 // Permit returns the permit that an event acquires, grants, releases or frees, or nil.
-func (n *Narrator) Permit(i int) *nodestate.Permit { return n.facts[i].permit }
+func (n *Narrator) Permit(i int) *nodestate.Permit { return n.permits[i] }
 
 // Lag returns the registration lag that begins with an event, or nil.
-func (n *Narrator) Lag(i int) *Lag { return n.facts[i].lag }
+func (n *Narrator) Lag(i int) *Lag { return n.lags[i] }
 
 // LosesThrottling reports whether an event belongs to a search that was over its limit, but was admitted.
 func (n *Narrator) LosesThrottling(i int) bool {
@@ -115,7 +119,7 @@ func (n *Narrator) LosesThrottling(i int) bool {
 // Words describes an event as a phrase without a subject, such as `creates the counters of group "g"`. The caller
 // puts the name of the search or node before it. It is "" for a detail that a reader can skip.
 func (n *Narrator) Words(i int) string {
-	e, f := &n.events[i], &n.facts[i]
+	e, f := n.events.Event(i), &n.facts[i]
 	switch step := probe.Step(e.Kind); {
 	case f.hasNamesake:
 		return "starts, although another node with that name is running"

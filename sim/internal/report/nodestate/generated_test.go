@@ -301,7 +301,7 @@ func (run *observedRun) firstDifference(planted mistake) string {
 
 // requireThrottledSearchesGot429 checks what the narrator concludes from a rejection against what the client saw.
 func (run *observedRun) requireThrottledSearchesGot429(t *testing.T, text string) {
-	narrator := narration.New(run.events)
+	narrator := narration.New(history.ListOf(run.events))
 	for i, e := range run.events {
 		a := narrator.Admission(i)
 		if e.Kind == history.RequestAnswered && a != nil && e.Status != 0 && a.Throttled() {
@@ -329,7 +329,7 @@ func (run *observedRun) noteCases(reached map[string]bool) {
 	}
 	note("changed limit", limits["a"] > 1)
 
-	nodes, narrator, sent := nodestate.New(nil), narration.New(run.events), map[string]int{}
+	nodes, narrator, sent := nodestate.New(nil), narration.New(history.ListOf(run.events)), map[string]int{}
 	for i, e := range run.events {
 		nodes.Observe(&e)
 		step := probe.Step(e.Kind)

@@ -2,11 +2,11 @@ package page
 
 import (
 	"encoding/json"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"io"
 	"io/fs"
 
-	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/report/page/timeline"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
@@ -63,15 +63,21 @@ func packedTimeline(r *result.Result, open func(*result.Result) (fs.File, error)
 		return nil, err
 	}
 
-	header, events, err := history.Read(f)
+	header, run, err := timeline.ReadRun(r, f)
 	if err != nil {
 		return packedJSON(runTimeline{Error: err.Error()})
 	}
-	run := timeline.OfRun(r, events)
 	axis := axisOf(r, run)
 	return packedJSON(runTimeline{Run: run, Axis: axis, Attempts: run.BinAttempts(r, axis.End), Events: header.Events, Dropped: header.Dropped})
 }
 
 func packedJSON(value any) ([]byte, error) {
-	return packed(func(w io.Writer) error { return json.NewEncoder(w).Encode(value) })
+	return packed(func(w io.Writer) error {
+		// Unlike a [json.Encoder], MarshalWrite does not hold the whole text, which can have tens of megabytes.
+		if err := jsonv2.MarshalWrite(w, value, json.DefaultOptionsV1()); err != nil {
+			return err
+		}
+		_, err := io.WriteString(w, "\n")
+		return err
+	})
 }

@@ -101,7 +101,12 @@ func latenciesByFilter(attempts []*Client) map[string][][3]float64 {
 }
 
 // choicesFor returns the choices of a filter that leave an attempt with this value visible.
-func choicesFor(value string) []string { return slices.Compact([]string{"", value}) }
+func choicesFor(value string) []string {
+	if value == "" {
+		return []string{""}
+	}
+	return []string{"", value}
+}
 
 func percentilesByBin(served []*Client) (points [][3]float64) {
 	var latencies []float64

@@ -24,7 +24,7 @@ type clause struct {
 }
 
 func (b *runBuilder) clause(i int) clause {
-	e := &b.events[i]
+	e := b.events.Event(i)
 	if permits := b.uncounted.describeDropped(i); permits != "" {
 		words := "reclaims " + permits
 		if e.Kind != string(probe.SharedReturn) { // The owner goes down.
@@ -72,9 +72,9 @@ func (b *runBuilder) clause(i int) clause {
 // next returns the index of the event in which the node of event i next reaches a step, or crashes. If there
 // is no such event, it returns the number of events.
 func (b *runBuilder) next(i int, step probe.Step) int {
-	node := b.events[i].Node
-	for ; i < len(b.events); i++ {
-		if e := &b.events[i]; e.Node == node && (e.Kind == string(step) || e.Kind == history.NodeCrashed) {
+	node := b.events.Event(i).Node
+	for ; i < b.events.Len(); i++ {
+		if e := b.events.Event(i); e.Node == node && (e.Kind == string(step) || e.Kind == history.NodeCrashed) {
 			break
 		}
 	}
@@ -89,7 +89,7 @@ func (b *runBuilder) publication(i int) string {
 	if words == "" {
 		return ""
 	}
-	words += b.commits.describeDelay(&b.events[i])
+	words += b.commits.describeDelay(b.events.Event(i))
 	if lag := b.narrator.Lag(i); lag.NewGroups != nil && b.lasts(i, lag.CountersCreated) {
 		words += "; searches can now see " + describeNewGroups(lag.NewGroups)
 	}
@@ -119,7 +119,7 @@ func (s versionSpan) String() string {
 
 // searchClause describes event i of a search whose coordinator has begun its admission.
 func (b *runBuilder) searchClause(i int, a *narration.Admission, c *Client) clause {
-	e := &b.events[i]
+	e := b.events.Event(i)
 	switch probe.Step(e.Kind) {
 	case probe.CoordinatorRead:
 		if a.Limited && a.Admitted && a.By == "" && !c.nested {
@@ -176,7 +176,7 @@ func (b *runBuilder) rejection(i int, a *narration.Admission) string {
 // counting returns the clause for the event in which a node counts a 429. The clause is empty in the normal case,
 // in which the 429 is counted at once and under the search's own group.
 func (b *runBuilder) counting(i int, a *narration.Admission, c *Client) clause {
-	e := &b.events[i]
+	e := b.events.Event(i)
 	switch {
 	case a.Admitted || e.Detail != "" && e.Detail != e.Group:
 		return clause{words: b.narrator.Words(i), interest: wrongDecision, wrong: true}

@@ -170,21 +170,21 @@ type clients struct {
 // requestKey identifies the requests of one step to one node. They are assumed to end in the order in which they began.
 type requestKey struct{ node, id, description string }
 
-func findClients(r *result.Result, events []history.Event, narrator *narration.Narrator) *clients {
+func findClients(r *result.Result, events *history.List, narrator *narration.Narrator) *clients {
 	cs := &clients{
-		result: r, all: []*Client{}, of: make([]*Client, len(events)),
+		result: r, all: []*Client{}, of: make([]*Client, events.Len()),
 		searches: map[string]*Client{}, requests: map[requestKey][]*Client{}, grantees: map[*nodestate.Permit]*Client{},
 		bucketUsers: map[uint64][]principalName{}, roundTrips: map[string]float64{},
 	}
 	for _, l := range r.LoadDetails {
 		cs.roundTrips[l.Name] = l.RoundTripMS
 	}
-	for i := range events {
+	for i := range events.Len() {
 		if narrator.Posthumous(i) {
 			continue
 		}
-		if cs.of[i] = cs.find(&events[i], narrator.Permit(i)); cs.of[i] != nil {
-			cs.observe(cs.of[i], i, &events[i], narrator.Admission(i))
+		if cs.of[i] = cs.find(events.Event(i), narrator.Permit(i)); cs.of[i] != nil {
+			cs.observe(cs.of[i], i, events.Event(i), narrator.Admission(i))
 		}
 	}
 	return cs

@@ -38,30 +38,38 @@ type commit struct {
 // applierLog has what the events so far say about one node's applier, which is the goroutine that applies cluster
 // states.
 type applierLog struct {
-	proposed, received *history.Event // the latest of each kind, or nil
+	proposed, received *applierStep // the latest of each kind, or nil
 	// started is when the node last started. No message is drawn for a state that was committed before that, since
 	// the node may have got it from a later leader, or from its disk.
 	started time.Duration
 	newest  uint64 // the newest version that the applier has received, even before a restart
 	// backlog is the event in which the applier last finished a state that took it a millisecond or more, or nil.
 	// A state that the applier receives right after that event may have had to wait.
-	backlog *history.Event
+	backlog *applierStep
 }
+
+// applierStep is what an [applierLog] keeps of an event.
+type applierStep struct {
+	at      time.Duration
+	version uint64
+}
+
+func applierStepOf(e *history.Event) *applierStep { return &applierStep{e.At, e.Version} }
 
 // receivesAtOnce reports whether a leader's applier has received a state at the moment of its commit. That is in
 // doubt if the applier had only just finished a slow state, because the new state may have been waiting. But it
 // cannot have waited for long if it was itself proposed less than a millisecond ago.
 func (a *applierLog) receivesAtOnce(received *history.Event) bool {
-	justBefore := func(e *history.Event) bool { return e != nil && received.At-e.At < time.Millisecond }
-	return !justBefore(a.backlog) || justBefore(a.proposed) && a.proposed.Version+1 == received.Version
+	justBefore := func(step *applierStep) bool { return step != nil && received.At-step.at < time.Millisecond }
+	return !justBefore(a.backlog) || justBefore(a.proposed) && a.proposed.version+1 == received.Version
 }
 
-func findCommits(r *result.Result, events []history.Event, narrator *narration.Narrator) *commits {
+func findCommits(r *result.Result, events *history.List, narrator *narration.Narrator) *commits {
 	cs := &commits{result: r, all: map[stateID]commit{}}
 	leaders := map[string]string{} // by the alias of the cluster
 	appliers := map[string]*applierLog{}
-	for i := range events {
-		e := &events[i]
+	for i := range events.Len() {
+		e := events.Event(i)
 		if narrator.Posthumous(i) {
 			continue
 		}
@@ -74,9 +82,9 @@ func findCommits(r *result.Result, events []history.Event, narrator *narration.N
 		case kind == history.NodeStarted:
 			a.started = e.At
 		case kind == probe.ClusterProposed:
-			a.proposed = e
-		case kind == probe.ApplierNotified && a.received != nil && e.At-a.received.At >= time.Millisecond:
-			a.backlog = e
+			a.proposed = applierStepOf(e)
+		case kind == probe.ApplierNotified && a.received != nil && e.At-a.received.at >= time.Millisecond:
+			a.backlog = applierStepOf(e)
 		case kind == probe.ApplierReceived && e.Version > 0:
 			cs.receive(e, a, leaders)
 		}
@@ -95,7 +103,7 @@ func (cs *commits) receive(e *history.Event, a *applierLog, leaders map[string]s
 	if e.Version > a.newest && a.started <= c.at && c.leader != "" && c.leader != e.Node {
 		cs.deliver(c, e)
 	}
-	a.received, a.newest = e, max(a.newest, e.Version)
+	a.received, a.newest = applierStepOf(e), max(a.newest, e.Version)
 }
 
 // deliver adds the message with which a state reaches a node. If several states reach the node at once, it keeps

@@ -19,7 +19,7 @@ type outages struct {
 }
 
 type linkOutage struct {
-	begin *history.Event
+	fault history.Fault
 	until time.Duration
 }
 
@@ -33,10 +33,10 @@ func (o *outages) observe(e *history.Event) {
 		}
 	case history.FaultBegin:
 		if e.Fault.Kind == history.LinkLoss {
-			o.links = append(o.links, linkOutage{e, stillInForce})
+			o.links = append(o.links, linkOutage{e.Fault, stillInForce})
 		}
 	case history.FaultEnd:
-		isThis := func(l linkOutage) bool { return l.until == stillInForce && l.begin.Fault == e.Fault }
+		isThis := func(l linkOutage) bool { return l.until == stillInForce && l.fault == e.Fault }
 		if i := slices.IndexFunc(o.links, isThis); i >= 0 {
 			o.links[i].until = e.At
 		}
@@ -53,7 +53,7 @@ func (o *outages) between(m *Message) bool {
 		if l.until <= m.Sent {
 			return false
 		}
-		sides := l.begin.Fault.Nodes
+		sides := l.fault.Nodes
 		from, to := sides.Of(m.From), sides.Of(m.To)
 		return sides == "" || from >= 0 && to >= 0 && from != to
 	})
@@ -61,32 +61,31 @@ func (o *outages) between(m *Message) bool {
 
 // faultsOf returns the faults in a history. A fault that has no event for its end, such as a leave, lasts until
 // its node has stopped or crashed.
-func faultsOf(events []history.Event) (faults []result.Change) {
+func faultsOf(events *history.List) (faults []result.Change) {
 	usedEnds := map[uint64]bool{}
-	for i := range events {
-		begin := &events[i]
+	for i := range events.Len() {
+		begin := events.Event(i)
 		if begin.Kind != history.FaultBegin {
 			continue
 		}
-		later := events[i:]
-		end := slices.IndexFunc(later, func(e history.Event) bool {
+		end := findEvent(events, i, func(e history.Event) bool {
 			return e.Kind == history.FaultEnd && e.Node == begin.Node && e.Detail == begin.Detail && !usedEnds[e.Seq]
 		})
 		if end < 0 {
-			end = slices.IndexFunc(later, func(e history.Event) bool {
+			end = findEvent(events, i, func(e history.Event) bool {
 				return (e.Kind == history.NodeStopped || e.Kind == history.NodeCrashed) && e.Node == begin.Node
 			})
 		}
 		if end < 0 {
-			end = len(later) - 1
+			end = events.Len() - 1
 		}
-		usedEnds[later[end].Seq] = true
+		usedEnds[events.Event(end).Seq] = true
 
 		description := begin.Detail
 		if !strings.Contains(description, begin.Node) {
 			description = begin.Node + ": " + description
 		}
-		faults = append(faults, result.Change{From: begin.At.Seconds(), To: later[end].At.Seconds(), Description: description})
+		faults = append(faults, result.Change{From: begin.At.Seconds(), To: events.Event(end).At.Seconds(), Description: description})
 	}
 	return faults
 }

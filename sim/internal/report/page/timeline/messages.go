@@ -42,8 +42,8 @@ func (b *runBuilder) messages() []*Message {
 		all: []*Message{}, headerLeaks: leaksHeader(b.result),
 		searches: map[*Client]*searchMessages{}, outages: outages{down: map[string]time.Duration{}},
 	}
-	for i := range b.events {
-		e, c := &b.events[i], b.clients.of[i]
+	for i := range b.events.Len() {
+		e, c := b.events.Event(i), b.clients.of[i]
 		m.outages.observe(e)
 		if c == nil || c.name == "" {
 			continue
@@ -84,8 +84,8 @@ type messageMatcher struct {
 // searchMessages is what a matcher knows of one search so far.
 type searchMessages struct {
 	permitBy  string         // what the search's shared limit applies to, once the search has requested a shared permit
-	answered  *history.Event // the event that ended the request for a shared permit
-	fannedOut *history.Event
+	answered  *time.Duration // when the request for a shared permit ended, or nil
+	fannedOut *time.Duration // when the search first sent its shard requests, or nil
 	abandoned []*Message
 	// misleading has the messages that their senders have stopped waiting for, but that may still arrive. If such a
 	// message does arrive, the history mistakes it for the search's next message between the same two nodes. So that
@@ -103,9 +103,9 @@ func (m *messageMatcher) observe(e *history.Event, c *Client) {
 	case probe.SharedAsk:
 		s.permitBy = e.Detail
 	case probe.SharedAnswered:
-		s.answered = e
+		s.answered = new(e.At)
 	case probe.FannedOut:
-		s.fannedOut = cmp.Or(s.fannedOut, e)
+		s.fannedOut = cmp.Or(s.fannedOut, new(e.At))
 	case probe.DataNodeAnswer, probe.SharedGrant:
 		for _, request := range s.abandoned {
 			if request.To == e.Node && request.From == c.Node {
@@ -144,10 +144,10 @@ func (m *messageMatcher) decideFate(message *Message, s *searchMessages, abandon
 func (m *messageMatcher) classifyRequest(request *Message, s *searchMessages, c *Client) {
 	hasPrincipal := c.principal.user.hash != "" || c.principal.role.hash != ""
 	switch {
-	case s.permitBy != "" && (s.answered == nil || request.Sent < s.answered.At):
+	case s.permitBy != "" && (s.answered == nil || request.Sent < *s.answered):
 		c.owner = request.To
 		request.CarriesName = principalKind(s.permitBy) != "group"
-	case m.headerLeaks && hasPrincipal && (s.fannedOut == nil || request.Sent <= s.fannedOut.At):
+	case m.headerLeaks && hasPrincipal && (s.fannedOut == nil || request.Sent <= *s.fannedOut):
 		request.CarriesName = true
 		if i, found := slices.BinarySearch(c.toldNodes, request.To); !found {
 			c.toldNodes = slices.Insert(c.toldNodes, i, request.To)

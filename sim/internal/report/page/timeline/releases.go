@@ -23,7 +23,7 @@ const (
 // releases finds out what became of the release of each shared permit. A history has no event for that
 // message, so the evidence is when the bucket's owner freed the permit.
 type releases struct {
-	events   []history.Event
+	events   *history.List
 	narrator *narration.Narrator
 	permits  map[*nodestate.Permit]*sharedPermit
 	// faultEnds has the times at which a fault ended, and so may have let a waiting message through.
@@ -31,12 +31,13 @@ type releases struct {
 	settled   bool // The history reaches to the end of the run, when no message is in flight.
 }
 
-type sharedPermit struct{ granted, released, freed *history.Event }
+// sharedPermit has the times of a shared permit's events. A time is nil if the history has no such event.
+type sharedPermit struct{ granted, released, freed *time.Duration }
 
-func findReleases(events []history.Event, narrator *narration.Narrator) *releases {
+func findReleases(events *history.List, narrator *narration.Narrator) *releases {
 	rs := &releases{events: events, narrator: narrator, permits: map[*nodestate.Permit]*sharedPermit{}}
-	for i := range events {
-		e, permit := &events[i], narrator.Permit(i)
+	for i := range events.Len() {
+		e, permit := events.Event(i), narrator.Permit(i)
 		switch kind := probe.Step(e.Kind); {
 		case kind == history.FaultEnd:
 			rs.faultEnds = append(rs.faultEnds, e.At)
@@ -44,11 +45,11 @@ func findReleases(events []history.Event, narrator *narration.Narrator) *release
 			rs.settled = true
 		case permit == nil:
 		case kind == probe.SharedGrant:
-			rs.permits[permit] = &sharedPermit{granted: e}
+			rs.permits[permit] = &sharedPermit{granted: new(e.At)}
 		case kind == probe.Released && rs.permits[permit] != nil:
-			rs.permits[permit].released = e
+			rs.permits[permit].released = new(e.At)
 		case kind == probe.SharedReturn:
-			rs.permits[permit].freed = e
+			rs.permits[permit].freed = new(e.At)
 		}
 	}
 	return rs
@@ -65,8 +66,8 @@ func (rs *releases) isLost(permit *nodestate.Permit) bool {
 	case p.freed == nil:
 		return rs.settled && !permit.CountedBy.Down
 	}
-	mayHaveHeldItUp := func(end time.Duration) bool { return end <= p.freed.At && p.freed.At-end < releaseTimeout }
-	return p.freed.At-p.granted.At >= wlm.SharedTTL && p.freed.At-p.released.At > releaseTimeout &&
+	mayHaveHeldItUp := func(end time.Duration) bool { return end <= *p.freed && *p.freed-end < releaseTimeout }
+	return *p.freed-*p.granted >= wlm.SharedTTL && *p.freed-*p.released > releaseTimeout &&
 		!slices.ContainsFunc(rs.faultEnds, mayHaveHeldItUp)
 }
 
@@ -86,23 +87,25 @@ func (rs *releases) describe(i int) clause {
 		lost.words = fmt.Sprintf("%s, but the release is lost: %s counts the permit until the run ends", releases, owner.Node)
 		return lost
 	case rs.isLost(permit):
-		lost.words = fmt.Sprintf("%s, but the release is lost: %s counts the permit for another %s", releases, owner.Node, shortTime(p.freed.At-p.released.At))
+		lost.words = fmt.Sprintf("%s, but the release is lost: %s counts the permit for another %s", releases, owner.Node, shortTime(*p.freed-*p.released))
 		return lost
 	case p.freed == nil && owner.Down:
 		return clause{words: fmt.Sprintf("%s, but %s counts the permit until that node goes down", releases, owner.Node)}
-	case p.freed != nil && p.freed.At-p.released.At >= notableDelay:
-		return clause{words: fmt.Sprintf("%s, but %s counts the permit for another %s", releases, owner.Node, shortTime(p.freed.At-p.released.At))}
+	case p.freed != nil && *p.freed-*p.released >= notableDelay:
+		return clause{words: fmt.Sprintf("%s, but %s counts the permit for another %s", releases, owner.Node, shortTime(*p.freed-*p.released))}
 	}
 	return clause{words: releases}
 }
 
 // isOwnBucket reports whether the owner in an event is also the coordinator of the permit's search.
-func (rs *releases) isOwnBucket(i int) bool { return rs.events[i].Node == rs.events[i].Detail }
+func (rs *releases) isOwnBucket(i int) bool {
+	return rs.events.Event(i).Node == rs.events.Event(i).Detail
+}
 
 // describeReturn returns the words for an event in which an owner frees a shared permit. It returns "" if the
 // owner is the search's own coordinator, since the row of the search's release already covers that.
 func (rs *releases) describeReturn(i int) string {
-	switch e := &rs.events[i]; {
+	switch e := rs.events.Event(i); {
 	case rs.isOwnBucket(i):
 		return ""
 	case rs.isLost(rs.narrator.Permit(i)):

@@ -1,7 +1,6 @@
 package timeline
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -85,15 +84,4 @@ func describeNewGroups(groups []string) string {
 		return "group " + names[0] + ", which has no counters yet"
 	}
 	return "groups " + english.List(names, maxListed) + ", which have no counters yet"
-}
-
-// nameGroups puts the names of groups in place of their IDs.
-func nameGroups(events []history.Event, names map[string]string) {
-	for i := range events {
-		e := &events[i]
-		e.Group = cmp.Or(names[e.Group], e.Group)
-		if e.Kind == string(probe.Counted) {
-			e.Detail = cmp.Or(names[e.Detail], e.Detail)
-		}
-	}
 }

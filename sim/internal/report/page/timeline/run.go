@@ -1,6 +1,8 @@
 package timeline
 
 import (
+	"cmp"
+	"io"
 	"slices"
 	"strings"
 	"time"
@@ -64,7 +66,7 @@ const (
 // depend on later events.
 type runBuilder struct {
 	result    *result.Result
-	events    []history.Event
+	events    *history.List
 	narrator  *narration.Narrator
 	clients   *clients
 	commits   *commits
@@ -72,10 +74,19 @@ type runBuilder struct {
 	uncounted *uncountedPermits
 }
 
-// OfRun returns the timeline of a run. It changes the events.
-func OfRun(r *result.Result, events []history.Event) *Run {
-	nameGroups(events, r.Names)
-	shiftToFileClock(events, r)
+// ReadRun reads the history of the run r, and returns its header and the run's timeline. It fails like
+// [history.Read].
+func ReadRun(r *result.Result, file io.Reader) (history.Header, *Run, error) {
+	var events history.List
+	header, err := history.ReadEach(file, func(_ *history.Header, e history.Event) { events.Append(asShown(e, r)) })
+	if err != nil {
+		return history.Header{}, nil, err
+	}
+	return header, ofRun(r, &events), nil
+}
+
+// ofRun returns the timeline of a run. Its events must come from [asShown].
+func ofRun(r *result.Result, events *history.List) *Run {
 	narrator := narration.New(events)
 	b := &runBuilder{result: r, events: events, narrator: narrator}
 	b.clients = findClients(r, events, narrator)
@@ -84,11 +95,11 @@ func OfRun(r *result.Result, events []history.Event) *Run {
 	b.uncounted = findUncountedPermits(events, narrator)
 
 	timeline := &Run{Clients: b.clients.all, Messages: b.messages()}
-	timeline.hasOutcomes = slices.ContainsFunc(events, func(e history.Event) bool { return e.Outcome != "" })
+	timeline.hasOutcomes = findEvent(events, 0, func(e history.Event) bool { return e.Outcome != "" }) >= 0
 	timeline.Rows = b.rows()
 	timeline.Buckets = b.addPanels(timeline.Rows)
-	if len(events) > 0 {
-		timeline.End = events[len(events)-1].At
+	if events.Len() > 0 {
+		timeline.End = events.Event(events.Len() - 1).At
 	}
 	if r.Timeline == nil {
 		timeline.Faults = faultsOf(events)
@@ -96,17 +107,21 @@ func OfRun(r *result.Result, events []history.Event) *Run {
 	return timeline
 }
 
-// shiftToFileClock makes the times of events relative to time 0 of the file. It also truncates them to
-// microseconds, because no page shows nanoseconds, and their random digits would compress badly.
-func shiftToFileClock(events []history.Event, r *result.Result) {
+// asShown returns an event with the names of groups in place of their IDs, and with times that are relative to time 0
+// of the file. It truncates the times to microseconds, because no page shows nanoseconds, and their random digits
+// would compress badly.
+func asShown(e history.Event, r *result.Result) history.Event {
+	e.Group = cmp.Or(r.Names[e.Group], e.Group)
+	if e.Kind == string(probe.Counted) {
+		e.Detail = cmp.Or(r.Names[e.Detail], e.Detail)
+	}
+
 	var origin time.Duration
 	if r.Timeline != nil {
 		origin = time.Duration(r.Timeline.Origin*float64(time.Second) + 0.5)
 	}
-	for i := range events {
-		e := &events[i]
-		e.At, e.Sent = (e.At - origin).Truncate(time.Microsecond), (e.Sent - origin).Truncate(time.Microsecond)
-	}
+	e.At, e.Sent = (e.At - origin).Truncate(time.Microsecond), (e.Sent - origin).Truncate(time.Microsecond)
+	return e
 }
 
 // rows groups the events into rows. Consecutive events normally share a row if they are of the same search, client
@@ -115,11 +130,11 @@ func (b *runBuilder) rows() (rows []*RunRow) {
 	var row *RunRow
 	var earlier versionSpan // the versions that the current row's node has published in that row
 	begun := begunSearches{}
-	for i := range b.events {
+	for i := range b.events.Len() {
 		if b.narrator.Posthumous(i) {
 			continue
 		}
-		e, c := &b.events[i], b.clients.of[i]
+		e, c := b.events.Event(i), b.clients.of[i]
 		c.observeActivity(e)
 		killed := begun.observe(e, c)
 		said := b.clause(i)
@@ -169,7 +184,7 @@ type actor struct {
 func (r *RunRow) actor() actor { return actor{r.Client, r.Node} }
 
 func (b *runBuilder) actorOf(i int) actor {
-	e, c := &b.events[i], b.clients.of[i]
+	e, c := b.events.Event(i), b.clients.of[i]
 	switch {
 	case c == nil:
 		return actor{node: e.Node}
@@ -182,7 +197,7 @@ func (b *runBuilder) actorOf(i int) actor {
 // beginsRow reports whether an event needs a row of its own, although the same actor is in the row before.
 func (b *runBuilder) beginsRow(i int, before *RunRow) bool {
 	isFault := func(e *history.Event) bool { return e.Kind == history.FaultBegin || e.Kind == history.FaultEnd }
-	e, first := &b.events[i], &b.events[before.first]
+	e, first := b.events.Event(i), b.events.Event(before.first)
 	switch kind := probe.Step(e.Kind); {
 	case e.Node == "" || isFault(e) || isFault(first):
 		return true // Their words are whole sentences, and cannot be joined with other clauses.
@@ -199,7 +214,7 @@ func (b *runBuilder) beginsRow(i int, before *RunRow) bool {
 }
 
 func (b *runBuilder) newRow(i int, by actor) *RunRow {
-	e := &b.events[i]
+	e := b.events.Event(i)
 	row := &RunRow{Row: Row{Number: e.Seq, Name: e.Node}, At: e.At, Client: by.client, Node: by.node, first: i, node: e.Node}
 	if c := b.clients.of[i]; c != nil {
 		if by.node == "" {
@@ -212,7 +227,7 @@ func (b *runBuilder) newRow(i int, by actor) *RunRow {
 
 // add extends a row by event i. said describes the event, and its words are "" if the event adds no text to the row.
 func (b *runBuilder) add(row *RunRow, i int, said clause) {
-	e := &b.events[i]
+	e := b.events.Event(i)
 	row.last = i
 	row.Interest = max(row.Interest, said.interest)
 	row.Wrong = row.Wrong || said.wrong
@@ -261,8 +276,8 @@ func (b *runBuilder) addPanels(rows []*RunRow) []*Bucket {
 	charts := newCharts(panels.nodes, b.uncounted)
 	limits := newLimitChanges(b.result)
 	lagEnds := map[string]int{} // by node: the event that ends its latest lag, if that lag lasts a millisecond or more
-	for i := range b.events {
-		e := &b.events[i]
+	for i := range b.events.Len() {
+		e := b.events.Event(i)
 		before := panels.nodes.Process(e.Node).Version
 		effect := panels.observe(i, e)
 		if effect.Posthumous {
@@ -300,10 +315,20 @@ func (b *runBuilder) addPanels(rows []*RunRow) []*Bucket {
 	return charts.finish()
 }
 
+// findEvent returns the index of the first matching event at or after the index from, or -1 if there is none.
+func findEvent(events *history.List, from int, matches func(history.Event) bool) int {
+	for i := from; i < events.Len(); i++ {
+		if matches(*events.Event(i)) {
+			return i
+		}
+	}
+	return -1
+}
+
 func (b *runBuilder) lasts(from, until int) bool { return lasts(b.events, from, until) }
 
 // lasts reports whether time passes between two events. Less than a millisecond does not count, since in a live
 // run every step takes some time. until may be the number of events.
-func lasts(events []history.Event, from, until int) bool {
-	return events[min(until, len(events)-1)].At-events[from].At >= time.Millisecond
+func lasts(events *history.List, from, until int) bool {
+	return events.Event(min(until, events.Len()-1)).At-events.Event(from).At >= time.Millisecond
 }

@@ -404,6 +404,22 @@ func TestAttemptsOfALoadHaveTheLatencyThatItsClientsSaw(t *testing.T) {
 	require.InDelta(t, r.Loads["web"].Latency.P50, latencies[len(latencies)/2], 1)
 }
 
+func TestHistoryFileHasTheTimelineOfItsEvents(t *testing.T) {
+	r := runBuilder(t, small+"groups: {g: {node_limit: 1}}\nload: {web: {group: g, every: 20ms, for: 1s, takes: 50ms}}", "")
+	var file strings.Builder
+	written := r.History.Header(r.Name(), r.Seed, r.Profile)
+	require.NoError(t, r.History.Write(&file, written))
+
+	header, got, err := timeline.ReadRun(r, strings.NewReader(file.String()))
+	require.NoError(t, err)
+	require.Equal(t, written, header)
+	require.Equal(t, describeRun(timeline.OfRun(r, r.History.Events())), describeRun(got))
+
+	_, got, err = timeline.ReadRun(r, strings.NewReader(strings.TrimSuffix(file.String(), "\n")))
+	require.ErrorContains(t, err, "missing final newline")
+	require.Nil(t, got)
+}
+
 // A history is cut off after any event when it reaches its limit.
 func TestEveryBeginningOfAHistoryHasATimeline(t *testing.T) {
 	r := runBuilder(t, `cluster: {managers: 1, data: 1}
@@ -415,7 +431,7 @@ steps:
   - {at: 2s, crash: d1, for: 1s}`, "")
 	events := r.History.Events()
 	for length := range events {
-		for _, row := range timeline.OfRun(r, slices.Clone(events[:length])).Rows {
+		for _, row := range timeline.OfRun(r, events[:length]).Rows {
 			require.NotEmpty(t, row.Text, "row %d of %d events", row.Number, length)
 			require.NotContains(t, row.Text, "is lost", "after %d events", length)
 		}

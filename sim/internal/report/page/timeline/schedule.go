@@ -61,11 +61,11 @@ func OfExploration(r *result.Result) map[string]*Schedule {
 	return all
 }
 
-// scheduleBuilder has what is known of a schedule's steps. The slices steps and events begin with the setup, which
+// scheduleBuilder has what is known of a schedule's steps. The fields steps and events begin with the setup, which
 // is what happened before the explored steps.
 type scheduleBuilder struct {
 	steps    []result.Step
-	events   []history.Event
+	events   history.List
 	limits   []result.LimitChange
 	start    int // the index of the first step after the setup
 	narrator *narration.Narrator
@@ -76,12 +76,12 @@ func newScheduleBuilder(setup, steps []result.Step, limits []result.LimitChange)
 	s := &scheduleBuilder{steps: slices.Concat(setup, steps), limits: limits, start: len(setup), lanes: newLanes(steps)}
 	for _, step := range s.steps {
 		bucket, _ := strconv.ParseUint(step.Bucket, 16, 64) // It is 0 for a step without a bucket.
-		s.events = append(s.events, history.Event{
+		s.events.Append(history.Event{
 			Kind: step.Kind, Node: step.Node, Search: step.Search, Group: step.Group, Version: step.Version,
 			Bucket: bucket, Held: step.Held, Limit: step.Limit, Status: step.Status, Detail: step.Detail,
 		})
 	}
-	s.narrator = narration.New(s.events)
+	s.narrator = narration.New(&s.events)
 	for i, step := range s.steps {
 		// Correct the words in an earlier release's result. Those releases stored "is throttled" even for a search
 		// that was then admitted.
@@ -149,10 +149,10 @@ func (s *scheduleBuilder) addWords(rows []*ScheduleRow) {
 				channels = append(channels, from+" → "+to+" ("+purpose+")")
 			case wordsOf(step) != "":
 				clauses = append(clauses, wordsOf(step))
-				row.Response = cmp.Or(responseOf(&s.events[i]), row.Response)
+				row.Response = cmp.Or(responseOf(s.events.Event(i)), row.Response)
 				row.activity = activities[row.thread]
 				if row.nested == "" { // Skip a nested search, because the lane shows the permit of the thread's own search.
-					row.activity.observe(&s.events[i])
+					row.activity.observe(s.events.Event(i))
 					activities[row.thread] = row.activity
 				}
 			}
@@ -243,7 +243,7 @@ func (s *scheduleBuilder) shade(rows []*ScheduleRow, lag *narration.Lag) {
 }
 
 func (s *scheduleBuilder) addPanels(rows []*ScheduleRow) {
-	panels := newPanels(s.recordedLimits(), findUncountedPermits(s.events, s.narrator), "the initial state")
+	panels := newPanels(s.recordedLimits(), findUncountedPermits(&s.events, s.narrator), "the initial state")
 	groups := s.shownGroups()
 	if !s.knowsStart() {
 		groups = nil
@@ -255,11 +255,11 @@ func (s *scheduleBuilder) addPanels(rows []*ScheduleRow) {
 	next := 0
 	for _, row := range rows {
 		for ; next < row.first; next++ {
-			panels.observe(next, &s.events[next])
+			panels.observe(next, s.events.Event(next))
 		}
 		f := focus{since: panels.nodes.Now()}
 		for ; next <= row.last; next++ {
-			panels.observe(next, &s.events[next])
+			panels.observe(next, s.events.Event(next))
 		}
 		for _, node := range s.lanes.nodes {
 			row.Panel = append(row.Panel, panels.node(node, groups[node], f))

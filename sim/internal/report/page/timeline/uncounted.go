@@ -38,11 +38,11 @@ type sharedHold struct {
 func (h *sharedHold) uncountedFrom() int { return max(h.acquired, h.dropped) }
 
 // outlivesGrant reports whether the search was still running after its owner had stopped counting the permit.
-func (h *sharedHold) outlivesGrant(events []history.Event) bool {
+func (h *sharedHold) outlivesGrant(events *history.List) bool {
 	switch {
 	case h.acquired == 0 || h.dropped == 0:
 		return false
-	case events[h.dropped].Kind != string(probe.SharedReturn): // The owner has gone down.
+	case events.Event(h.dropped).Kind != string(probe.SharedReturn): // The owner has gone down.
 		return true
 	// Return true only if the owner dropped the permit before the search had its results. After that, an owner
 	// that reclaims the permit cannot be told from one that handles the search's own release.
@@ -53,19 +53,19 @@ func (h *sharedHold) outlivesGrant(events []history.Event) bool {
 	// reports the event Released, so the owner may only have handled an ordinary release. Return true only if the
 	// search went on for a millisecond or more after the owner had freed the permit. If the owner is also the
 	// coordinator, an ordinary release always frees the permit before that event, so return false.
-	return h.owner != h.coordinator && lasts(events, h.dropped, cmp.Or(h.ended, len(events)))
+	return h.owner != h.coordinator && lasts(events, h.dropped, cmp.Or(h.ended, events.Len()))
 }
 
 // findSharedHolds returns the hold of each search that has requested a shared permit.
-func findSharedHolds(events []history.Event, narrator *narration.Narrator) []*sharedHold {
+func findSharedHolds(events *history.List, narrator *narration.Narrator) []*sharedHold {
 	type searchOnNode struct{ search, node string }
 	var all []*sharedHold
 	open := map[searchOnNode]*sharedHold{}
-	for i := range events {
+	for i := range events.Len() {
 		if narrator.Posthumous(i) {
 			continue
 		}
-		e, permit := &events[i], narrator.Permit(i)
+		e, permit := events.Event(i), narrator.Permit(i)
 		step, process, key := probe.Step(e.Kind), processID{e.Node, e.Incarnation}, searchOnNode{e.Search, e.Node}
 		if permit != nil {
 			key.node = permit.Coordinator
@@ -119,7 +119,7 @@ type uncountedPermits struct {
 	changed  map[string]nodestate.Moment // by group
 }
 
-func findUncountedPermits(events []history.Event, narrator *narration.Narrator) *uncountedPermits {
+func findUncountedPermits(events *history.List, narrator *narration.Narrator) *uncountedPermits {
 	u := &uncountedPermits{
 		dropped: map[int][]*sharedHold{}, beginning: map[int][]*sharedHold{}, ending: map[int][]*sharedHold{},
 		byGroup: map[string][]*sharedHold{}, byBucket: map[uint64]int{}, changed: map[string]nodestate.Moment{},
