@@ -14,11 +14,12 @@ type List struct {
 	length int
 	chunks [][]record // all chunks but the last are full
 
-	texts   table[string]
-	buckets table[bucketFields]
-	counts  table[countFields]
-	values  table[probe.Values]
-	rests   table[Event]
+	searches table[string]
+	details  table[string]
+	buckets  table[bucketFields]
+	counts   table[countFields]
+	values   table[probe.Values]
+	rests    table[Event]
 }
 
 // record is an event in a [List]. Its fields from search on are indexes in the list's tables. Fields that vary
@@ -61,8 +62,8 @@ func (l *List) Len() int { return l.length }
 func (l *List) Append(e Event) {
 	r := record{
 		at: cut(&e.At), sent: cut(&e.Sent),
-		search: l.texts.add(cut(&e.Search)),
-		detail: l.texts.add(cut(&e.Detail)),
+		search: l.searches.add(cut(&e.Search)),
+		detail: l.details.add(cut(&e.Detail)),
 		bucket: l.buckets.add(bucketFields{cut(&e.Group), cut(&e.Bucket)}),
 		counts: l.counts.add(countFields{cut(&e.Version), cut(&e.Held), cut(&e.Limit)}),
 		values: l.values.add(cut(&e.Values)),
@@ -97,7 +98,7 @@ func (l *List) unpack(i int, e *Event) {
 	r := &l.chunks[i/chunkEvents][i%chunkEvents]
 	*e = l.rests.all[r.rest]
 	e.At, e.Sent, e.Seq = r.at, r.sent, e.Seq+uint64(i)
-	e.Search, e.Detail = l.texts.all[r.search], l.texts.all[r.detail]
+	e.Search, e.Detail = l.searches.all[r.search], l.details.all[r.detail]
 	b, c := &l.buckets.all[r.bucket], &l.counts.all[r.counts]
 	e.Group, e.Bucket = b.group, b.bucket
 	e.Version, e.Held, e.Limit = c.version, c.held, c.limit
@@ -108,18 +109,21 @@ func (l *List) unpack(i int, e *Event) {
 type table[T comparable] struct {
 	all     []T
 	indexes map[T]uint32
+	last    uint32 // the result of the last call of add
 }
 
 // add returns the index of a value in t.all, and appends the value if it is new.
 func (t *table[T]) add(value T) uint32 {
-	index, found := t.indexes[value]
-	if found {
-		return index
-	}
-	if t.indexes == nil {
+	if t.all == nil {
 		t.indexes = map[T]uint32{}
+	} else if t.all[t.last] == value { // Consecutive events often agree, and comparing is faster than hashing.
+		return t.last
 	}
-	index = uint32(len(t.all))
-	t.all, t.indexes[value] = append(t.all, value), index
+	index, found := t.indexes[value]
+	if !found {
+		index = uint32(len(t.all))
+		t.all, t.indexes[value] = append(t.all, value), index
+	}
+	t.last = index
 	return index
 }

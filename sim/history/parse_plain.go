@@ -55,8 +55,11 @@ func (p *plainLine) number(key string) int64 {
 	if !found {
 		return 0
 	}
-	p.rest = strings.TrimLeft(rest, "0123456789")
-	// Ignore the error. The caller notices a bad value when it checks that writing the event gives the same line.
-	value, _ := strconv.ParseInt(rest[:len(rest)-len(p.rest)], 10, 64)
+	// Ignore an overflow. The caller notices a bad value when it checks that writing the event gives the same line.
+	var value int64
+	for ; rest != "" && '0' <= rest[0] && rest[0] <= '9'; rest = rest[1:] {
+		value = 10*value + int64(rest[0]-'0')
+	}
+	p.rest = rest
 	return value
 }
