@@ -9,8 +9,8 @@ import (
 // event is something that happens at one instant of simulated time. The [eventQueue] calls fire at that instant.
 type event interface{ fire() }
 
-// eventFunc makes a function an [event]. Each use allocates a closure, so the two most frequent types of
-// event, [task] and [request], implement the interface themselves.
+// eventFunc makes a function an [event]. Each use allocates a closure, so the most frequent types of
+// event, [task], [request] and [arrival], implement the interface themselves.
 type eventFunc func()
 
 func (f eventFunc) fire() { f() }

@@ -17,6 +17,7 @@ type source struct {
 	plan    *load.Plan
 	senders map[string]*sender // The key is [load.Planned.Sender], which combines a user and its roles.
 	classes map[classKey]*searchClass
+	next    arrival // next is the scheduled arrival of an open load.
 	load.Tally
 }
 
@@ -47,20 +48,28 @@ func (l *source) start() {
 		}
 	}
 	if l.spec.Clients == 0 {
-		l.scheduleNextArrival(from)
+		l.scheduleNextArrival()
 	}
 }
 
 // scheduleNextArrival schedules the next request of a load whose requests arrive at planned times (an
-// open load). from is the time at which the load started. Each arrival schedules the one after it, which
-// keeps the heap of events small.
-func (l *source) scheduleNextArrival(from time.Duration) {
+// open load). Each arrival schedules the one after it, which keeps the heap of events small.
+func (l *source) scheduleNextArrival() {
 	if s, more := l.plan.Next(); more {
-		l.after(from+s.At-l.now, eventFunc(func() {
-			l.send(s)
-			l.scheduleNextArrival(from)
-		}))
+		l.next = arrival{l, s}
+		l.after(time.Duration(l.spec.From)+s.At-l.now, &l.next)
 	}
+}
+
+// arrival is the [event] at which an open load sends a request.
+type arrival struct {
+	source *source
+	search load.Planned
+}
+
+func (a *arrival) fire() {
+	a.source.send(a.search)
+	a.source.scheduleNextArrival()
 }
 
 // send counts the searches of a new request as sent, and schedules its arrival at a coordinator.
@@ -164,6 +173,12 @@ func (r *request) end() {
 		}
 	}
 	if s, at, ok := r.Successor(r.now); ok {
-		r.after(at-r.now, eventFunc(func() { r.send(s) }))
+		r.sendAt(at, s)
 	}
+}
+
+// sendAt schedules a request of a closed load. It is a function of its own because the event moves s to the heap,
+// which would otherwise also happen at the end of each request of an open load.
+func (l *source) sendAt(at time.Duration, s load.Planned) {
+	l.after(at-l.now, eventFunc(func() { l.send(s) }))
 }

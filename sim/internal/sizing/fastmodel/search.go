@@ -183,10 +183,7 @@ func (s *search) query() {
 	}
 	placement := class.placement
 	if class.replicated { // Order sorts each shard's copies in place, so the search needs its own lists.
-		placement = slices.Clone(placement)
-		for i := range placement {
-			placement[i].Nodes = slices.Clone(placement[i].Nodes)
-		}
+		placement = clonePlacement(placement)
 		s.coordinator.copies.Order(placement)
 	}
 	if s.SlowestShard > 0 {
@@ -196,6 +193,22 @@ func (s *search) query() {
 	for i, shard := range class.shards {
 		s.queryShard(shard, placement[i].Nodes)
 	}
+}
+
+// clonePlacement returns a deep copy of placement. To save allocations, its lists of nodes share one array.
+func clonePlacement(placement []coordinator.PlacedCopies) []coordinator.PlacedCopies {
+	copies := 0
+	for i := range placement {
+		copies += len(placement[i].Nodes)
+	}
+	clone, nodes := make([]coordinator.PlacedCopies, len(placement)), make([]string, 0, copies)
+	for i, p := range placement {
+		first := len(nodes)
+		nodes = append(nodes, p.Nodes...)
+		p.Nodes = nodes[first:]
+		clone[i] = p
+	}
+	return clone
 }
 
 // chooseSlowestShard chooses the shard whose query takes the whole duration of a search that is replayed from a
