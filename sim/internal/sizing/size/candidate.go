@@ -46,6 +46,15 @@ func (q *Question) newCandidate(chosen []string) (c candidate, err error) {
 	return c, errors.Join(q.checkDown(f), engines.CheckProfile(f))
 }
 
+// withAssignments returns the valid scenario f with the assignments applied. The result can be f itself, so the caller
+// must not change it. [scenario.File.Set] would parse the whole file again even if there is no assignment.
+func withAssignments(f *scenario.File, assignments []string) (*scenario.File, error) {
+	if len(assignments) == 0 {
+		return f, nil
+	}
+	return f.Set(assignments...)
+}
+
 // listCandidates fills q.candidates with the settings to simulate. There is one entry for each
 // combination of the values in the --set options, the lowest limits first. For comparison, it adds a
 // last entry in which the groups being sized have no limit.
@@ -85,7 +94,7 @@ func (q *Question) listCandidates() (err error) {
 			}
 		}
 	}
-	unlimited.file, err = q.file.Set(unlimited.assignments...)
+	unlimited.file, err = withAssignments(q.file, unlimited.assignments)
 	q.candidates = append(q.candidates, unlimited)
 	return err
 }

@@ -85,7 +85,7 @@ func (s *limitSearch) tryIndependentSenders(offered []string) (*result.Independe
 	if offered == nil || !q.axes.anyLimit() || !q.goals.any(s.helpedByHigherLimit) {
 		return nil, nil
 	}
-	needed, err := q.newCandidate(offered)
+	needed, err := s.candidateWith(offered)
 	if err != nil {
 		return nil, err
 	}
