@@ -15,14 +15,20 @@ const manySearches = 500_000
 // callers make from it.
 const bytesPerSearch = 56 + 112
 
-// hasRoom reports whether another search fits in memory, and grows r.Searches if it is large and full. If the
-// search does not fit, hasRoom makes all further reads of the file fail with an error that says so. It also
-// returns false if this pass over the file has already been aborted for another reason.
+// hasRoom reports whether another search fits in memory, and grows r.Searches if it is full. If the search does not
+// fit, hasRoom makes all further reads of the file fail with an error that says so. It also returns false if this
+// pass over the file has already been aborted for another reason.
 func (r *reader) hasRoom() bool {
 	n := len(r.Searches)
-	if n < manySearches || n < cap(r.Searches) || r.source.err != nil {
+	if n < cap(r.Searches) || r.source.err != nil {
 		return r.source.err == nil
 	}
+	if n < manySearches {
+		// Double the slice. With append's steps of a quarter, each search would be copied about four times.
+		r.Searches = append(make([]Search, 0, min(2*n+1, manySearches)), r.Searches...)
+		return true
+	}
+
 	// Estimate the final number of searches from the fraction of the file that has been read, and grow the slice
 	// to that length at once. Growing it in small steps would copy gigabytes.
 	const margin, maxFactor = 1.03, 25
