@@ -205,7 +205,7 @@ func clonePlacement(placement []coordinator.PlacedCopies) []coordinator.PlacedCo
 	for i, p := range placement {
 		first := len(nodes)
 		nodes = append(nodes, p.Nodes...)
-		p.Nodes = nodes[first:]
+		p.Nodes = slices.Clip(nodes[first:])
 		clone[i] = p
 	}
 	return clone
