@@ -78,7 +78,7 @@ type runBuilder struct {
 // [history.Read].
 func ReadRun(r *result.Result, file io.Reader) (history.Header, *Run, error) {
 	var events history.List
-	header, err := history.ReadEach(file, func(_ *history.Header, e history.Event) { events.Append(asShown(e, r)) })
+	header, err := history.ReadEach(file, func(_ history.Header, e history.Event) { events.Append(asShown(e, r)) })
 	if err != nil {
 		return history.Header{}, nil, err
 	}
