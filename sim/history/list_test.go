@@ -1,6 +1,7 @@
 package history_test
 
 import (
+	"runtime"
 	"strconv"
 	"testing"
 	"time"
@@ -39,4 +40,29 @@ func TestListIsNotChangedThroughItsEvents(t *testing.T) {
 	list := history.ListOf([]history.Event{full()})
 	list.Event(0).Node = "another"
 	requireSameEvents(t, []history.Event{full()}, list)
+}
+
+// A field that differs between most events needs its own place in the list. Otherwise each event would be stored
+// whole, and no other test would notice.
+func TestListNeedsLittleMemoryPerEvent(t *testing.T) {
+	const events, eventsPerSearch = 100_000, 20
+	var list history.List
+	before := liveBytes()
+	for i := range events {
+		search := i / eventsPerSearch
+		list.Append(history.Event{
+			At: time.Duration(i), Seq: uint64(i + 1), Sent: time.Duration(i / 2),
+			Kind: "step " + strconv.Itoa(i%eventsPerSearch), Node: "d" + strconv.Itoa(search%3),
+			Search: strconv.Itoa(search), Bucket: uint64(search % 251), Held: search % 7,
+		})
+	}
+	used := liveBytes() - before
+	require.Less(t, used/float64(list.Len()), 60.0) // This use of list keeps it alive during the measurement.
+}
+
+func liveBytes() float64 {
+	runtime.GC()
+	var stats runtime.MemStats
+	runtime.ReadMemStats(&stats)
+	return float64(stats.HeapAlloc)
 }
