@@ -61,14 +61,16 @@ func (l *List) Len() int { return l.length }
 // Append adds an event at the end.
 func (l *List) Append(e Event) {
 	r := record{
-		at: cut(&e.At), sent: cut(&e.Sent),
-		search: l.searches.add(cut(&e.Search)),
-		detail: l.details.add(cut(&e.Detail)),
-		bucket: l.buckets.add(bucketFields{cut(&e.Group), cut(&e.Bucket)}),
-		counts: l.counts.add(countFields{cut(&e.Version), cut(&e.Held), cut(&e.Limit)}),
-		values: l.values.add(cut(&e.Values)),
+		at: extract(&e.At), sent: extract(&e.Sent),
+		search: l.searches.add(extract(&e.Search)),
+		detail: l.details.add(extract(&e.Detail)),
+		bucket: l.buckets.add(bucketFields{extract(&e.Group), extract(&e.Bucket)}),
+		counts: l.counts.add(countFields{extract(&e.Version), extract(&e.Held), extract(&e.Limit)}),
+		values: l.values.add(extract(&e.Values)),
 	}
-	e.Seq -= uint64(l.length) // This difference is the same for all events of a history.
+	// Store Seq relative to the index. That difference is the same for all events of a history, whereas Seq itself
+	// would give each event its own entry in l.rests.
+	e.Seq -= uint64(l.length)
 	r.rest = l.rests.add(e)
 
 	if l.length%chunkEvents == 0 {
@@ -80,8 +82,8 @@ func (l *List) Append(e Event) {
 	l.length++
 }
 
-// cut returns the value of a field, and sets the field to zero.
-func cut[T any](field *T) (value T) {
+// extract returns the value of a field, and sets the field to zero.
+func extract[T any](field *T) (value T) {
 	value, *field = *field, value
 	return value
 }
@@ -94,6 +96,7 @@ func (l *List) Event(i int) *Event {
 	return e
 }
 
+// unpack sets e to the event at index i.
 func (l *List) unpack(i int, e *Event) {
 	r := &l.chunks[i/chunkEvents][i%chunkEvents]
 	*e = l.rests.all[r.rest]

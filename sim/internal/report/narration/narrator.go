@@ -40,8 +40,8 @@ type Lag struct {
 func New(events *history.List) *Narrator {
 	n := &Narrator{events: events, facts: make([]facts, events.Len()), permits: map[int]*nodestate.Permit{}, lags: map[int]*Lag{}}
 	nodes := nodestate.New(nil)
-	admissions := map[string]*Admission{} // by search name; a repetition replaces the earlier admission
-	lags := map[*nodestate.Process]*Lag{} // the lags that have not ended
+	admissions := map[string]*Admission{}     // by search name; a repetition replaces the earlier admission
+	openLags := map[*nodestate.Process]*Lag{} // the lags that have not ended
 	for i := range events.Len() {
 		e, f := events.Event(i), &n.facts[i]
 		effect := nodes.Observe(e)
@@ -56,7 +56,7 @@ func New(events *history.List) *Narrator {
 		f.hasNamesake = e.Kind == history.NodeStarted && nodes.Namesake(e.Node) != nil
 		f.hasCounters = process.Counters(e.Group).Exist
 		if e.Search == "" {
-			n.followLag(i, process, lags)
+			n.followLag(i, process, openLags)
 		} else {
 			f.admission = followAdmission(e, admissions)
 		}
