@@ -40,7 +40,8 @@ func (d *DataNode) Usage() []task.Usage {
 				Cancel: func(reason string) { p.kill(s, task.NewCancelled(reason)) },
 			}
 			if elapsed := now.Sub(j.began); elapsed > 0 {
-				u.CPU = s.cpu * float64(worked) / float64(elapsed) / float64(d.config.Processors)
+				u.Cores = s.cpu * float64(worked) / float64(elapsed)
+				u.CPU = u.Cores / float64(d.config.Processors)
 			}
 			usage = append(usage, u)
 		}

@@ -3,6 +3,7 @@ package wlm
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -30,6 +31,28 @@ func ExtractPrincipal(info string) (Principal, error) {
 		p.Roles = strings.Split(fields[2], ",")
 	}
 	return p, nil
+}
+
+// Extracted returns p as the auto-tagging rules and the throttle see it. In OpenSearch 3.10, which
+// [JoinUnitSeparator] stands for, both get the principal from the security plugin's user info string. Parsing that
+// string trims the user's name, and splits each role at its commas. With other values of principal_join, the
+// result is p.
+//
+// Extracted allocates only if a role has a comma. It does not modify p.Roles.
+func (s *Switches) Extracted(p Principal) Principal {
+	if s.PrincipalJoin != JoinUnitSeparator {
+		return p
+	}
+	p.User = javaTrim(p.User)
+	if slices.ContainsFunc(p.Roles, func(role string) bool { return strings.Contains(role, ",") }) {
+		p.Roles = strings.FieldsFunc(strings.Join(p.Roles, ","), func(r rune) bool { return r == ',' })
+	}
+	return p
+}
+
+// javaTrim removes blanks and control characters from both ends of a text, like Java's String.trim.
+func javaTrim(text string) string {
+	return strings.TrimFunc(text, func(r rune) bool { return r <= ' ' })
 }
 
 // splitPipes splits a string at unescaped pipes and unescapes the fields. A

@@ -19,11 +19,12 @@ import (
 // preemptible are the directories whose locks and atomics the explorer must see.
 var preemptible = []string{"wlm", "applier", "coordinator"}
 
-// exempt has the uses of the standard packages that are not on the admission or release path.
+// exempt has the uses of the standard packages that decide nothing on an explored admission or release path.
 var exempt = map[string]string{
-	"coordinator/async.go":  "sync.Mutex",   // the cancel functions of requests to other nodes
-	"coordinator/copies.go": "sync.Mutex",   // statistics for replica selection
-	"coordinator/each.go":   "atomic.Int64", // the next item of a multi-search
+	"coordinator/async.go":  "sync.Mutex",     // the cancel functions of requests to other nodes
+	"coordinator/copies.go": "sync.Mutex",     // statistics for replica selection
+	"coordinator/each.go":   "atomic.Int64",   // the next item of a multi-search
+	"wlm/notified.go":       "atomic.Pointer", // the groups whose resource limits are in effect
 }
 
 // aliases are the names for which the replacement is the standard package.
