@@ -30,7 +30,6 @@ func (inc *incarnation) searchWithNotes(ctx context.Context, s rest.Searcher, r 
 	if inc.node.CaughtUp() { // Ignore a search on a node that has not caught up, which responds with 503 and applies no limit.
 		inc.m.cluster.lags.SawHeader(inc.m.name, r.GroupHeader)
 	}
-	inc.noteOtherMatcher(ctx, &r)
 	response, err := s.Search(ctx, r)
 	if !inc.hasEnded() {
 		inc.m.w.holders.SearchEnded(inc.m.name, r.ID)

@@ -42,36 +42,6 @@ steps: [%s]`, row.detection, row.load, row.steps), "stopped waiting for a node t
 	}
 }
 
-func TestNoteWhenTheMatchersDisagree(t *testing.T) {
-	const (
-		personAndPlace = "{a: {group: g, users: [ann]}, b: {group: g, indices: [logs]}}"
-		twoPairs       = "{a: {group: g, users: [ann], indices: [logs]}, b: {group: g, users: [bob], indices: [shop]}}"
-		twoGroups      = "{a: {group: g, users: [ann]}, b: {group: h, indices: [logs]}}"
-	)
-	for _, row := range []struct {
-		rules, search string
-		want          bool
-	}{
-		{personAndPlace, "user: bob, index: shop", true},
-		{personAndPlace, "user: bob, index: logs", false},
-		{personAndPlace, "user: ann, index: shop", false},
-		{personAndPlace, "user: bob, index: shop, group: h", false},
-		{personAndPlace, "index: shop", true},
-		{twoPairs, "index: shop", false},
-		{twoPairs, "user: ann, index: shop", true},
-		{twoPairs, "user: eve, index: shop", false},
-		{twoGroups, "user: bob, index: shop", false},
-	} {
-		for _, sender := range []string{"steps: [{at: 1s, search: s, %s}]", "load: {web: {burst: 1, %s}}"} {
-			r := passesWithSeeds(t, `
-cluster: {managers: 1, data: 1, indices: {logs: {}, shop: {}}}
-groups: {g: {}, h: {}}
-rules: `+row.rules+"\n"+fmt.Sprintf(sender, row.search))
-			require.Equal(t, row.want, strings.Contains(fmt.Sprint(r.Notes), "recorded matcher"), "%v in %s", row, sender)
-		}
-	}
-}
-
 func TestNoteWhenOpenSearchWouldRemoveALaggingNode(t *testing.T) {
 	testenv.Slow(t)
 	for _, row := range []struct {
