@@ -31,6 +31,7 @@ func Tag(rules []*cluster.Rule, switches wlm.Switches, p wlm.Principal, index st
 // TagPage is [Tag] for the next page of a scroll, with the index expression of the first page. If
 // that is empty, every index pattern matches with score 0.
 func TagPage(rules []*cluster.Rule, switches wlm.Switches, p wlm.Principal, index string) string {
+	p = Parsed(p, switches)
 	principals, indices := requestWeights(p, index)
 	principalsOf, indicesOf := map[string]valueSet{}, map[string]valueSet{} // The keys are the candidate groups.
 	expressions := strings.Split(index, ",")

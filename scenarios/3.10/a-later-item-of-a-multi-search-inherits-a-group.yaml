@@ -17,3 +17,5 @@ under:
     - batch.items[1].status == 429
   submitted:
     - batch.items[1].status == 429
+breaks:
+  3.10: [admission_matches]

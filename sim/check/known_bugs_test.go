@@ -29,6 +29,9 @@ func TestAKnownBugIsAnExpectedFailureOnlyInItsWindow(t *testing.T) {
 	shared := func(one, other string) []history.Event {
 		return events(look("s", one, nil, "username", 1), look("t", other, nil, "username", 1))
 	}
+	sharedByRoles := func(one, other string) []history.Event {
+		return events(look("s", "ann", []string{one}, "role", 1), look("t", "bob", []string{other}, "role", 1))
+	}
 	unthrottled := func(user string) []history.Event {
 		return events(modeComes(cluster.Enabled), reads("a", user, nil, "username"), runs("a"))
 	}
@@ -40,6 +43,10 @@ func TestAKnownBugIsAnExpectedFailureOnlyInItsWindow(t *testing.T) {
 	sharing := wlm.Switches{DimensionKey: cluster.KeyBy}
 	limitSeen := at(probe.ApplierNotified, "", detail(string(cluster.Enabled)+probe.Limited))
 	shown := map[check.KnownBug]bool{}
+	// These windows need a witness, so they have tests of their own.
+	for _, b := range check.KnownBugs(wlm.Switches{MultiSearchTag: wlm.TagInherited, ResourceCancellation: wlm.CancellationMiscounted}) {
+		shown[b] = true
+	}
 
 	for _, row := range []struct {
 		invariant scenario.Invariant
@@ -81,7 +88,12 @@ func TestAKnownBugIsAnExpectedFailureOnlyInItsWindow(t *testing.T) {
 		{scenario.BucketsDistinct, check.CommaInName, comma, [][]history.Event{shared("bob", "bob,x"), shared("bob,x", "bob")}, [][]history.Event{shared("bob", "eve"), shared("bob", "bob\x1fx")}},
 		{scenario.BucketsDistinct, check.SeparatorInName, separator, [][]history.Event{shared("bob", "bob\x1fx")}, [][]history.Event{shared("bob", "eve"), shared("bob", "bob,x")}},
 		{scenario.BucketsDistinct, check.BlankAtEndOfName, comma, [][]history.Event{shared("bob", "bob ")}, [][]history.Event{shared("bob", " bob")}},
-		{scenario.BucketsDistinct, check.BlankAtEndOfName, separator, [][]history.Event{shared("bob", "bob ")}, [][]history.Event{shared("bob", " bob")}},
+		{scenario.BucketsDistinct, check.BlankAtEndOfName, separator, [][]history.Event{shared("bob", "bob ")}, [][]history.Event{shared("bob", "b ob")}},
+		{scenario.BucketsDistinct, check.BlankBeforeUser, separator, [][]history.Event{shared("bob", " bob")}, [][]history.Event{sharedByRoles("ops", " ops")}},
+		{scenario.BucketsDistinct, check.CommaInRole, separator, [][]history.Event{sharedByRoles("ops", "ops,x")}, [][]history.Event{sharedByRoles("ops", "dev"), shared("bob", "bob,x")}},
+		{scenario.PermitsRequired, check.CommaInRole, separator,
+			[][]history.Event{events(modeComes(cluster.Enabled), reads("a", "bob", []string{","}, "role"), runs("a"))},
+			[][]history.Event{events(modeComes(cluster.Enabled), reads("a", "bob", []string{","}, "username"), runs("a"))}},
 		{scenario.PermitsRequired, check.CommaInName, comma, [][]history.Event{unthrottled(",bob")}, [][]history.Event{unthrottled("bob")}},
 		{scenario.PermitsRequired, check.SeparatorInName, separator, [][]history.Event{unthrottled("\x1fbob")}, [][]history.Event{unthrottled(",bob")}},
 		{scenario.PermitsRequired, check.BlankAtEndOfName, separator, [][]history.Event{unthrottled(" ")}, [][]history.Event{unthrottled("bob")}},

@@ -56,3 +56,33 @@ func TestStatsMatchExpectsACoordinatorToCountItsResourceRejections(t *testing.T)
 		require.Equal(t, want, r.Verdict, "%d rejections: %s", rejections, r.Message)
 	}
 }
+
+func TestOnlyCancellationsOfTheSamePassExcuseACount(t *testing.T) {
+	const g = cluster.DefaultGroupID
+	miscounted := wlm.Switches{ResourceCancellation: wlm.CancellationMiscounted}
+	for _, row := range []struct {
+		name     string
+		switches wlm.Switches
+		passes   [][]string
+		counted  uint64
+		want     check.Verdict
+	}{
+		{"its own", miscounted, [][]string{{g, "h"}}, 1, check.Passed},
+		{"also the other group's", miscounted, [][]string{{g, "h"}}, 2, check.ExpectedFailure},
+		{"without the bug", wlm.Switches{}, [][]string{{g, "h"}}, 2, check.Failed},
+		{"too many", miscounted, [][]string{{g, "h"}}, 3, check.Failed},
+		{"too few", miscounted, [][]string{{g, "h"}}, 0, check.Failed},
+		{"from another pass", miscounted, [][]string{{g}, {"h"}}, 2, check.Failed},
+	} {
+		set := check.NewSet(row.switches, scenario.StatsMatch)
+		node := set.Witness("m1", 1)
+		node.Searching(t.Context(), coordinator.Request{ID: "s"})
+		set.Observe(at(probe.CoordinatorRead, "s", ofGroup(g)))
+		set.Observe(answered("s", 500))
+		for _, pass := range row.passes {
+			node.ShardsCancelled(pass)
+		}
+		r := set.Finish(facts(countersOf(0, 0, 0, wlm.GroupStats{ID: g, Cancellations: row.counted})))[0]
+		require.Equal(t, row.want, r.Verdict, "%s: %s", row.name, r.Message)
+	}
+}

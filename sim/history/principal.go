@@ -16,7 +16,11 @@ import (
 // throttle treat specially. Hashing takes time, so keep the key if a principal sends many searches.
 func PrincipalKey(user string, roles []string) string {
 	firstNonEmptyRole := cmp.Or(roles...)
-	return nameKey(user) + "/" + nameKey(firstNonEmptyRole)
+	userKey := nameKey(user)
+	if user != "" && user[0] <= ' ' {
+		userKey += MarkLeadingBlank
+	}
+	return userKey + "/" + nameKey(firstNonEmptyRole)
 }
 
 // SplitPrincipal splits a [PrincipalKey] into its parts for the user and the role. A part is "" if the principal
@@ -34,6 +38,8 @@ const (
 	MarkComma     = "," // the name has a comma
 	MarkSeparator = "^" // the name has a U+001F
 	MarkBlank     = "_" // the name ends with a blank or a control character
+	// MarkLeadingBlank is only for a user, whose name begins with a blank or a control character.
+	MarkLeadingBlank = "~"
 )
 
 const nameKeyBytes = 8
@@ -57,7 +63,7 @@ func nameKey(name string) string {
 }
 
 func isNameKey(s string) bool {
-	sum := strings.TrimRight(s, MarkComma+MarkSeparator+MarkBlank)
+	sum := strings.TrimRight(s, MarkComma+MarkSeparator+MarkBlank+MarkLeadingBlank)
 	_, err := hex.DecodeString(sum)
 	return s == "-" || err == nil && len(sum) == 2*nameKeyBytes
 }

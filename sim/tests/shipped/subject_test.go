@@ -18,6 +18,7 @@ import (
 
 // faultTolerant lists the files whose point is that their faults change nothing.
 var faultTolerant = []string{
+	"3.10/a-joining-owner-grants.yaml",
 	"crash/a-manager-loses-its-disk.yaml",
 	"crash/a-node-comes-back-at-a-new-address.yaml",
 	"crash/an-acknowledged-limit-survives-any-crash.yaml",

@@ -93,4 +93,5 @@ variants:
   index_match=wildcard: "in 3.10, a prefix needs a trailing `*`"
   principal_match=wildcard: "3.10 allows prefixes for users and roles"
   multi_search_tag=inherited: "covered by [a-later-item-of-a-multi-search-inherits-a-group](3.10/a-later-item-of-a-multi-search-inherits-a-group.yaml)"
+  resource_cancellation=miscounted: "covered by [a-cpu-limit-cancels-one-task-a-second](resources/a-cpu-limit-cancels-one-task-a-second.yaml)"
   monitor_resources=exempt: "a fix in 3.10; see [a-monitor-group-is-never-rejected](resources/a-monitor-group-is-never-rejected.yaml)"
