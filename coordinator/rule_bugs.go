@@ -1,6 +1,8 @@
 package coordinator
 
 import (
+	"context"
+
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/wlm"
 )
@@ -25,13 +27,24 @@ type Misassignment struct {
 	Meant    string  `json:"meant"` // what the stored rules mean, if each is matched on its own
 }
 
-// Misassignment reports whether a bug would give the wrong group to a search that arrived now, without a group
-// header. It is no bug if the node merely has not loaded a recent change of the rules yet.
-func (c *Coordinator) Misassignment(p wlm.Principal, index string) (_ Misassignment, found bool) {
-	state, last, switches := c.config.States.State(), c.rules.Load(), &c.config.Throttle.Switches
-	if state.Mode() == cluster.Disabled || last == nil && switches.RuleStore != wlm.StoreIndex {
-		return Misassignment{}, false
+type misassignmentKey struct{}
+
+// WithMisassignmentNote returns a context that asks whether a bug keeps the rules from assigning a search to the group
+// that they mean. If so, the coordinator fills in *note before the search returns. It is no bug if the node has merely
+// not loaded a recent change yet.
+func WithMisassignmentNote(ctx context.Context, note *Misassignment) context.Context {
+	return context.WithValue(ctx, misassignmentKey{}, note)
+}
+
+// noteMisassignment fills in the note of [WithMisassignmentNote], if ctx has one. last is the node's last refresh of
+// its rules, or nil.
+func (c *Coordinator) noteMisassignment(ctx context.Context, state *cluster.State, last *refreshedRules, index string) {
+	note, wanted := ctx.Value(misassignmentKey{}).(*Misassignment)
+	if !wanted {
+		return
 	}
+	switches := &c.config.Throttle.Switches
+	p, _ := wlm.PrincipalFrom(ctx)
 	var set RuleSet
 	if last != nil {
 		set = last.set
@@ -61,5 +74,7 @@ func (c *Coordinator) Misassignment(p wlm.Principal, index string) (_ Misassignm
 			m.Bug, m.Assigned = stage.bug, stage.group
 		}
 	}
-	return m, m.Bug != "" && m.Assigned != m.Meant
+	if m.Bug != "" && m.Assigned != m.Meant {
+		*note = m
+	}
 }

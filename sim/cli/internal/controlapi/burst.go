@@ -48,7 +48,7 @@ func principalOf(user, role string) wlm.Principal {
 type BurstResult struct {
 	control.Searches
 	Failure string `json:"failure,omitempty"` // the reason of one failed search, or else of a rejected or partial one
-	Warning string `json:"warning,omitempty"` // why no limit was enforced
+	Warning string `json:"warning,omitempty"` // why no limit was enforced, or that of the wrong group
 	Note    string `json:"note,omitempty"`    // how a burst that was not throttled compares with its limit
 
 	// Injected describes an injected failure (see /_wlmsim/throttle) that was active when the burst began. It is
@@ -114,12 +114,16 @@ func (s *server) sendBurst(r *http.Request, b Burst, progress func(any)) (any, e
 		return r.Status == http.StatusOK && r.Header.Get(rest.HeaderPermit) != "true"
 	}
 	ranWithout := slices.ContainsFunc(replies, servedWithoutPermit)
-	if joined, known := groupOfBurst(s.Controller.Status(r.Context()), m.ID); known {
+	after := s.Controller.Status(r.Context())
+	if joined, known := groupOfBurst(after, m.ID); known {
 		group = joined
 	}
 
 	notEnforced := control.NotEnforced(node.Report, group)
+	misassigned := whyMisassigned(after, m.ID)
 	switch limit := int64(group.NodeLimit + group.SharedLimit); {
+	case misassigned != "":
+		result.Warning = strings.Join(append(notEnforced, misassigned), "; ")
 	case result.Throttled > 0:
 	case notEnforced != nil:
 		result.Warning = strings.Join(notEnforced, "; ")

@@ -29,7 +29,14 @@ type Meter struct {
 	groups map[string]*groupMeter // by ID
 	// running counts the searches in flight, by the cluster state version at their start. A search's group is known
 	// only when it ends, so these versions tell whether a deleted group may still have searches.
-	running map[uint64]int
+	running     map[uint64]int
+	misassigned *MisassignedBurst
+}
+
+// MisassignedBurst says that a bug in a node's rules has given the wrong group to a search of a burst.
+type MisassignedBurst struct {
+	Burst string `json:"burst"` // the X-Opaque-Id of its searches
+	coordinator.Misassignment
 }
 
 // keepDeletedFor is how long a deleted group stays in the reports after its last search, so that the [History]
@@ -57,8 +64,12 @@ func (m *Meter) Front(c rest.Cluster, next rest.Searcher) (rest.Cluster, rest.Se
 func (m *Meter) Search(ctx context.Context, r coordinator.Request) (*coordinator.Response, error) {
 	began, group := time.Now(), cluster.DefaultGroupID
 	ofBurst := strings.HasPrefix(r.OpaqueID, BurstPrefix)
+	var misassigned *MisassignedBurst
 	if ofBurst && r.GroupHeader != "" {
 		ctx = dispatch.WithoutRules(ctx)
+	} else if ofBurst {
+		misassigned = &MisassignedBurst{Burst: r.OpaqueID}
+		ctx = coordinator.WithMisassignmentNote(ctx, &misassigned.Misassignment)
 	}
 
 	atStart := m.begin()
@@ -92,6 +103,9 @@ func (m *Meter) Search(ctx context.Context, r coordinator.Request) (*coordinator
 
 	if ofBurst {
 		own.lastBurst = r.OpaqueID
+	}
+	if misassigned != nil && misassigned.Bug != "" {
+		m.misassigned = misassigned
 	}
 	if r.GroupHeader == group { // The client now sends the ID; see [Group.NameInHeader].
 		own.nameInHeader = false
@@ -133,6 +147,7 @@ func (m *Meter) addTo(r *Report) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	t := TotalsOf("", &m.all)
+	r.Misassigned = m.misassigned
 	r.Served = t.Served
 	r.Partial = t.Partial
 	r.Throttled = t.Throttled
