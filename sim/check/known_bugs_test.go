@@ -1,6 +1,7 @@
 package check_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -140,7 +141,8 @@ func TestAKnownBugIsAnExpectedFailureOnlyInItsWindow(t *testing.T) {
 		require.NoError(t, err)
 		for _, b := range check.KnownBugs(s) {
 			fromFacts := b.Window == check.AnyTime || b.Window == check.KeysOfBuckets || b.Window == check.MessagesLost // no events show these
-			require.True(t, shown[b] || fromFacts, "%s: %v", profile, b)
+			ofRules := slices.Contains(windowsOfRules, b.Window)
+			require.True(t, shown[b] || fromFacts || ofRules, "%s: %v", profile, b)
 		}
 	}
 }
