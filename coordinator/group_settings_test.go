@@ -67,11 +67,12 @@ func TestNewClusterDefaultReachesAGroupThatHasSearched(t *testing.T) {
 	})
 }
 
-func TestOnlyTheClustersIntervalOfZeroCancelsAtOnce(t *testing.T) {
+func TestAnIntervalOfZeroCancelsAtOnce(t *testing.T) {
 	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
 		w.groupWith("plain", nil)
 		w.groupWith("never", map[string]string{"search.cancel_after_time_interval": "-1"})
-		w.groupWith("zero", map[string]string{"search.cancel_after_time_interval": "0", "search.default_search_timeout": "0"})
+		w.groupWith("zero", map[string]string{"search.cancel_after_time_interval": "0"})
+		w.groupWith("no-timeout", map[string]string{"search.default_search_timeout": "0"})
 		slowIn := func(group string) coordinator.Request {
 			r := searchIn("slow", group)
 			r.ServiceTime = time.Second
@@ -83,11 +84,11 @@ func TestOnlyTheClustersIntervalOfZeroCancelsAtOnce(t *testing.T) {
 			w.set(cluster.SettingCancelAfter, zero)
 			require.ErrorContains(t, w.search(t.Context(), slowIn("plain")).err, "Cancellation timeout of 0s is expired")
 		}
-		for _, group := range []string{"never", "zero"} {
-			require.Equal(t, time.Second, requireCompleted(t, w.search(t.Context(), slowIn(group))).Took, group)
-		}
+		require.Equal(t, time.Second, requireCompleted(t, w.search(t.Context(), slowIn("never"))).Took)
 
 		w.set(cluster.SettingCancelAfter, "-1")
 		require.Equal(t, time.Second, requireCompleted(t, w.search(t.Context(), slowIn("plain"))).Took)
+		require.Equal(t, time.Second, requireCompleted(t, w.search(t.Context(), slowIn("no-timeout"))).Took)
+		require.ErrorContains(t, w.search(t.Context(), slowIn("zero")).err, "Cancellation timeout of 0s is expired")
 	})
 }

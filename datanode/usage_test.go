@@ -112,7 +112,13 @@ func TestContendedGroupIsRejectedBeforeItTakesAWorker(t *testing.T) {
 		}
 		return nil
 	}
-	inBubble(t, datanode.Config{Contended: contended}, func(t *testing.T, f *fixture) {
+	completed, rejected := map[string]int{}, map[string]int{}
+	config := datanode.Config{
+		Contended: contended,
+		Completed: func(group string) { completed[group]++ },
+		Rejected:  func(group string) { rejected[group]++ },
+	}
+	inBubble(t, config, func(t *testing.T, f *fixture) {
 		for _, phase := range []wire.Phase{wire.Query, wire.DFS, wire.Fetch} {
 			r := inPhase(phase, request("one", 0, 0, 1))
 			before := f.Stats()
@@ -124,5 +130,7 @@ func TestContendedGroupIsRejectedBeforeItTakesAWorker(t *testing.T) {
 			require.Equal(t, []cluster.Kind{"", ""}, f.send(r).failures())
 			require.Equal(t, before.Completed+2, f.Stats().Completed)
 		}
+		require.Equal(t, map[string]int{"calm": 6}, completed)
+		require.Equal(t, map[string]int{"g": 6}, rejected)
 	})
 }

@@ -10,6 +10,6 @@ expect:
   - second == 429
 breaks:
   3.10: [buckets_distinct]
-  submitted: [buckets_distinct, principal_stays]
+  submitted: [buckets_distinct]
 under:
   reviewed: [second == 200]
