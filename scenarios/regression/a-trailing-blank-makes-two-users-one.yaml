@@ -7,7 +7,7 @@ explore:
   actors:
     bob: [{search: bob, user: bob, group: g}]
     blank: [{search: blank, user: "bob ", group: g}]
-    front: [{search: front, user: " bob", group: g, expect: 200}]   # only in wlmsim; the Security plugin also trims leading spaces
+    inner: [{search: inner, user: "b ob", group: g, expect: 200}]   # a space inside the name is kept
 expect:
   - fails: bob == 200 and blank == 200
   - sometimes: bob == 429 and blank == 200
