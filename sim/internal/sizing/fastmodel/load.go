@@ -104,7 +104,7 @@ func (r *request) classWithHeader(header string) *searchClass {
 	if class == nil {
 		tagged := r.Request
 		tagged.Group = header
-		class = r.learnClass(r.sender.ctx, r.spec, &tagged)
+		class = r.learnClass(r.sender.ctx, r.spec, &tagged, key.ruleGroup)
 		r.classes[key] = class
 	}
 	return class
