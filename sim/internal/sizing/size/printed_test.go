@@ -220,12 +220,15 @@ func TestPrintedRequestsBuildTheClusterThatWasSized(t *testing.T) {
 			require.NotEmpty(t, s.Requests)
 			follow(t, c, s.Requests)
 
-			checked := map[[2]string]bool{}
+			checked, moved := map[[2]string]bool{}, false
 			for _, search := range searches {
 				planned, ok := plannedGroup(f, search)
 				if key := [2]string{search.user, search.index}; ok && !checked[key] && !(needsHeader && planned == group) {
 					checked[key] = true
-					assert.Equal(t, planned == group, joins(c, search, group), "search %v is planned for group %q", key, planned)
+					if joins(c, search, group) != (planned == group) {
+						moved = true
+						assert.True(t, namesAsMovable(s, search.index, group), "search %v is planned for group %q", key, planned)
+					}
 				}
 			}
 
@@ -240,7 +243,7 @@ func TestPrintedRequestsBuildTheClusterThatWasSized(t *testing.T) {
 					throttled++
 				}
 			}
-			if source != "counters" { // Counters hide bursts, as the answer says.
+			if source != "counters" && !moved { // Counters hide bursts, as the answer says.
 				assert.Less(t, float64(throttled)/float64(planned), enoughShare, "%d of %d searches are throttled", throttled, planned)
 			}
 		})

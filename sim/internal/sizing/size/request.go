@@ -33,7 +33,7 @@ type groupBody struct {
 // both cases: one that updates it, and others that create it and its rules. A group that should have
 // no limit gets only an update. A group whose searches those rules would take is created too.
 func (e *explanation) requests() (all []result.Request) {
-	f := e.q.options.filled(e.offered.file)
+	f := withLoadedRules(e.q.options.filled(e.offered.file))
 	switches, _ := f.NodeSwitches() // An invalid switch has already made newCandidate fail.
 	if e.offer.values == nil || switches.Monitor != wlm.MonitorObserves {
 		return nil
@@ -69,7 +69,7 @@ func (e *explanation) requests() (all []result.Request) {
 			body.ResourceLimits = suggestResourceLimits(e.offered.file, g)
 		}
 		addWithAdvice(when, advice, "_wlm/workload_group", body)
-		for _, rule := range rulesOf(e.offered.file, g.Name) {
+		for _, rule := range rulesOf(f, g.Name) {
 			when := "If you created the group, add this rule, with the group's _id as GROUP_ID."
 			if rule.namesPrincipals() && e.q.hasPseudonyms() {
 				when += " Its user or role names are pseudonyms. Replace them with the real names, or import again with --keep-names."
@@ -95,7 +95,7 @@ func (e *explanation) requests() (all []result.Request) {
 		addWithAdvice(ifExists, withoutSecurity, "_wlm/workload_group/"+url.PathEscape(g.Name), body)
 
 		when := "If the group does not exist, create it."
-		if rulesOf(e.offered.file, g.Name) == nil {
+		if rulesOf(f, g.Name) == nil {
 			when += " The response has the group's _id. Its clients must send that _id in the header workloadGroupId."
 		} else if comparison.needsHeader[g.Name] {
 			when += " Clients that its rules do not match must send the _id from the response in the header workloadGroupId."
