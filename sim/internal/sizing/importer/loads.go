@@ -19,6 +19,7 @@ import (
 // users and roles in the rules become pseudonyms, unless keepNames is true.
 func (c *Cluster) Draft(users int, keepNames bool) *Draft {
 	d := c.newDraft()
+	d.auditRules(nil)
 	if !keepNames {
 		// Rename first, so that the loads which stand for a rule's users get the pseudonyms too.
 		pseudonymize(nil, d.File.Rules)

@@ -1,10 +1,15 @@
 package importer
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
+	"time"
+
+	"github.com/wlmsim/wlmsim/coordinator"
 )
 
 const (
@@ -17,10 +22,7 @@ const (
 
 // rulesPage is a response of the rules API.
 type rulesPage struct {
-	Rules []struct {
-		ID string
-		Rule
-	}
+	Rules []Rule
 	After []string `json:"search_after"`
 }
 
@@ -59,17 +61,43 @@ func (w *watcher) readRules() {
 	for _, page := range pages {
 		for _, r := range page.Rules {
 			if r.ID == "" || !seen[r.ID] {
-				w.Rules = append(w.Rules, r.Rule)
+				w.Rules = append(w.Rules, r)
 			}
 			seen[r.ID] = true
 		}
 	}
+
+	putLoadedFirst(w.Rules, first.Rules)
 
 	if err != nil {
 		w.Skipped["rules"] = err.Error()
 		addLine(&w.warnings, "only %d rules could be read; any further rules are missing, so searches may be assigned to the wrong groups: %v",
 			len(w.Rules), err)
 	}
+}
+
+// putLoadedFirst moves the rules that a node loads to the beginning, since a scenario loads its first rules.
+// OpenSearch loads the unsorted first page. wlmsim's nodes sort even that page by ID, and load the oldest rules.
+func putLoadedFirst(all, firstPage []Rule) {
+	if len(all) <= coordinator.MaxLoadedRules {
+		return
+	}
+	if slices.IsSortedFunc(firstPage, func(a, b Rule) int { return cmp.Compare(a.ID, b.ID) }) {
+		slices.SortStableFunc(all, func(a, b Rule) int { return a.updated().Compare(b.updated()) })
+		return
+	}
+	rank := map[string]int{} // The other rules have the rank 0.
+	for _, r := range firstPage {
+		rank[r.ID] = -1
+	}
+	slices.SortStableFunc(all, func(a, b Rule) int { return cmp.Compare(rank[a.ID], rank[b.ID]) })
+}
+
+// updated returns the time of the rule's last change, or the zero time if it is unknown.
+func (r Rule) updated() time.Time {
+	text, _ := r.UpdatedAt.(string)
+	t, _ := time.Parse(time.RFC3339, text) // The time only improves a guess, so a malformed one is no error.
+	return t
 }
 
 // readSortedRules fetches all pages of the rules in the order of their IDs. With an error, it returns the

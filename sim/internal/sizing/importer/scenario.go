@@ -55,6 +55,9 @@ type Draft struct {
 	// unread has the lines of Skipped that say what could not be read from the cluster. They go into the
 	// scenario's comments and not on the screen, because the important failures also cause a warning.
 	unread []string
+	// hazards says how OpenSearch can misapply the cluster's own rules. They go only on the screen, because they may
+	// name users.
+	hazards []hazard
 }
 
 // newDraft starts a scenario with the cluster's settings, indices, groups and rules. The caller adds the
@@ -156,6 +159,10 @@ func (d *Draft) findings() (all []finding) {
 	add("checked", false, d.Checked...)
 	add("warning", true, slices.Concat(warnings, d.File.Imported.Warnings)...)
 	add("advice", true, advice...)
+	for _, h := range d.hazards {
+		add("warning", true, h.warning)
+		add("advice", true, h.advice)
+	}
 	return all
 }
 
