@@ -8,7 +8,7 @@ import (
 
 // Diff names the parts in which two states differ. The result has "settings" if their settings differ,
 // and "group ID", "rule ID", "index NAME" or "node NAME" for each one that was added, removed or
-// changed. The states' versions and cluster IDs, and any injected failure, are not compared.
+// changed. The states' versions and cluster IDs, deleted rules and any injected failure are not compared.
 func Diff(a, b *State) []string {
 	var names []string
 	samePersistent := maps.Equal(a.settings.Persistent, b.settings.Persistent)

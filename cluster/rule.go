@@ -131,7 +131,10 @@ func (a attribute) faults(strict bool) []string {
 		if a.name == attributePrincipal {
 			_, name, _ = strings.Cut(v, "|")
 		}
-		if strings.TrimSpace(name) == "" || len(utf16.Encode([]rune(v))) > MaxAttributeLength {
+		if !strict { // Only OpenSearch's own checks accept a value of blanks.
+			name = strings.TrimSpace(name)
+		}
+		if name == "" || len(utf16.Encode([]rune(v))) > MaxAttributeLength {
 			faults = append(faults, fmt.Sprintf(
 				"Attribute value [%s] is invalid (empty or exceeds %d characters)", v, MaxAttributeLength))
 		}

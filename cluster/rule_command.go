@@ -1,6 +1,9 @@
 package cluster
 
-import "slices"
+import (
+	"errors"
+	"slices"
+)
 
 // CreateRule creates a rule for an existing group.
 type CreateRule struct {
@@ -13,6 +16,9 @@ type CreateRule struct {
 	// Strict. If one of those failed a new check when the log is replayed, it would be skipped, and its
 	// rule would silently be lost.
 	Strict bool `json:"strict,omitempty"`
+	// BeyondMaximum stores a Strict rule even if the cluster has the maximum that [SettingMaxRules] sets. The
+	// limit is then 10,000 rules.
+	BeyondMaximum bool `json:"beyond_maximum,omitempty"`
 }
 
 // UpdateRule changes the rule with an ID. An empty string or a nil list leaves that field of the rule unchanged.
@@ -31,6 +37,13 @@ type UpdateRule struct {
 // DeleteRule deletes the rule with an id.
 type DeleteRule struct {
 	ID string `json:"id"`
+	// Indexed treats the rule as a document of OpenSearch's index of rules. The command fails with
+	// [IndexNotFound] if the cluster has never had a rule; see [State.HasRuleIndex].
+	Indexed bool `json:"indexed,omitempty"`
+	// At is the time of the request, in epoch milliseconds. Unless it is 0, the rule stays among
+	// [State.ListedRules] for [DeletedRuleListedFor], or until another rule is created or updated. Meanwhile it
+	// keeps its group from being deleted, and an overlapping rule is its duplicate.
+	At int64 `json:"at,omitempty"`
 }
 
 // Validate implements [Command].
@@ -40,7 +53,11 @@ func (c *CreateRule) apply(s *State) error {
 	if !c.Strict {
 		return c.applyLenient(s)
 	}
-	if int64(len(s.rules)) >= s.settings.number(SettingMaxRules) {
+	most := s.settings.number(SettingMaxRules)
+	if c.BeyondMaximum {
+		most = lenientMaxRules
+	}
+	if int64(len(s.ListedRules(c.Rule.UpdatedAt))) >= most {
 		// OpenSearch's message states the default limit, even if the setting has another value.
 		return tooManyRules(defaultMaxRules)
 	}
@@ -61,7 +78,13 @@ func (c *CreateRule) applyLenient(s *State) error {
 	return s.putRule(c.Rule.clone(), c.Rule.sameRequirements)
 }
 
-func tooManyRules(limit int64) error {
+// IsTooManyRules reports whether err is that of a Strict [CreateRule] in a cluster with the maximum number of rules.
+func IsTooManyRules(err error) bool {
+	e, ok := errors.AsType[*Error](err)
+	return ok && *e == *tooManyRules(defaultMaxRules)
+}
+
+func tooManyRules(limit int64) *Error {
 	return Errorf(TooMany,
 		"This create operation will violate the cardinality limit of %d. Please delete some stale or redundant rules first",
 		limit)
@@ -129,14 +152,17 @@ func (c *UpdateRule) apply(s *State) error {
 // another rule is a duplicate.
 func (s *State) putRule(r *Rule, duplicate func(*Rule) bool) error {
 	if s.Group(r.WorkloadGroup) == nil {
-		return Errorf(IllegalArgument, "%s is not a valid workload group id", r.WorkloadGroup)
+		return Errorf(Validation, "%s is not a valid workload group id.", r.WorkloadGroup)
 	}
-	for _, other := range s.rules {
+	for _, other := range s.ListedRules(r.UpdatedAt) {
 		if other.ID != r.ID && duplicate(other) {
 			return Errorf(IllegalArgument, "Duplicate rule exists under id %s", other.ID)
 		}
 	}
 	s.rules = with(s.rules, r, ruleKey)
+	if s.ruleIndex != nil {
+		s.ruleIndex = &ruleIndex{} // OpenSearch refreshes its index after this write.
+	}
 	return nil
 }
 
@@ -144,10 +170,21 @@ func (s *State) putRule(r *Rule, duplicate func(*Rule) bool) error {
 func (c *DeleteRule) Validate() error { return nil }
 
 func (c *DeleteRule) apply(s *State) error {
-	if s.Rule(c.ID) == nil {
+	if c.Indexed && !s.HasRuleIndex() {
+		return Errorf(IndexNotFound, "no such index [%s]", RuleIndexName)
+	}
+	r := s.Rule(c.ID)
+	if r == nil {
 		return noRule(c.ID)
 	}
+
 	s.rules = without(s.rules, c.ID, ruleKey)
+	switch {
+	case c.At != 0:
+		s.ruleIndex = &ruleIndex{Deleted: append(s.ruleIndex.listedAt(c.At), deletedRule{*r, c.At})}
+	case c.Indexed:
+		s.ruleIndex = &ruleIndex{}
+	}
 	return nil
 }
 

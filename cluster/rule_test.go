@@ -155,7 +155,7 @@ func TestRulesAreUniqueAndLimited(t *testing.T) {
 
 	s = apply(t, s, rule("2", "a"))
 	refused(&cluster.UpdateRule{ID: "2", Usernames: []string{"b", "a"}}, cluster.IllegalArgument, "Duplicate rule exists under id 1")
-	refused(&cluster.UpdateRule{ID: "2", WorkloadGroup: "x"}, cluster.IllegalArgument, "x is not a valid workload group id")
+	refused(&cluster.UpdateRule{ID: "2", WorkloadGroup: "x"}, cluster.Validation, "x is not a valid workload group id.")
 
 	s = apply(t, s, &cluster.UpdateRule{ID: "2", Description: "new", Roles: []string{"r"}, UpdatedAt: 9})
 	require.Equal(t, &cluster.Rule{ID: "2", Description: "new", WorkloadGroup: "g", Usernames: []string{"a"}, Roles: []string{"r"}, UpdatedAt: 9}, s.Rule("2"))

@@ -42,7 +42,7 @@ func write(t *testing.T, w *world, method, path, body string) (accepted bool) {
 	}
 	require.Contains(t, []int{400, 404, 500}, r.Code, "%s", r.Body)
 	if r.Code == 500 {
-		require.Contains(t, r.Body.String(), string(cluster.NullPointer), "%q", body)
+		require.Regexp(t, "null_pointer_exception|required fields are missing", r.Body.String(), "%q", body)
 	}
 	return false
 }

@@ -63,6 +63,16 @@ func (c *call) parseQuery(route *route) error {
 	return nil
 }
 
+// rejectParams returns the error for unknown parameters if the request has any of these. It is for a route whose
+// methods do not all accept the same parameters.
+func (c *call) rejectParams(names ...string) error {
+	given := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !c.query.Has(name) })
+	if len(given) == 0 {
+		return nil
+	}
+	return unrecognized(c.r.URL.Path, "parameter", given, commonParams)
+}
+
 // checkNames fails a write if a text in its URL that it may store is not UTF-8, since no JSON could name it
 // again. The decoder of bodies does the same, and no header is stored.
 func (c *call) checkNames(r *route) error {

@@ -127,6 +127,7 @@ func (a *api) paramNames() []string {
 func (r *route) accepts(param string) bool {
 	return slices.Contains(r.Params, param) ||
 		slices.Contains(commonParams, param) ||
+		(r.paramPrefix != "" && strings.HasPrefix(param, r.paramPrefix)) ||
 		slices.Contains(r.segments, "{"+param+"}")
 }
 

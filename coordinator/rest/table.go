@@ -23,6 +23,8 @@ type api struct {
 	// rejected parameters fail the request, because ignoring one, such as max_docs of a delete by query,
 	// could change data in a way that the client did not ask for.
 	rejected []unsimulatedParam
+	// paramPrefix, unless it is empty, also leaves every parameter that begins with it to the handler.
+	paramPrefix string
 
 	// onlyReads marks an API, such as _search, that changes no index even when it is called with POST.
 	onlyReads bool

@@ -2,7 +2,13 @@ package rest
 
 import "slices"
 
-var groupParams = slices.Concat(changeParams, []string{"local"})
+var (
+	// groupParams are the parameters of the routes of groups. Each is valid only with some methods, so the
+	// handlers reject the others.
+	groupParams = []string{"timeout", "cluster_manager_timeout", "local"}
+	// ruleParams are the parameters with which rules are read.
+	ruleParams = []string{"search_after", attributeIndex, attributePrincipal, attributeUsername, attributeRole}
+)
 
 // wlmAPIs returns the routes of workload groups, their statistics and their rules.
 func wlmAPIs() []api {
@@ -45,7 +51,8 @@ func wlmAPIs() []api {
 				"GET": {anyUser, (*call).listRules},
 				"PUT": {adminOnly, (*call).createRule},
 			},
-			params: []string{"search_after", "workload_group", attributeIndex, attributeUsername, attributeRole},
+			params:      ruleParams,
+			paramPrefix: attributePrincipal + ".",
 		},
 		{
 			patterns: []string{"/_rules/workload_group/{id}"},
@@ -54,6 +61,8 @@ func wlmAPIs() []api {
 				"PUT":    {adminOnly, (*call).updateRule},
 				"DELETE": {adminOnly, (*call).deleteRule},
 			},
+			params:      ruleParams,
+			paramPrefix: attributePrincipal + ".",
 		},
 	}
 }

@@ -35,7 +35,7 @@ func (c *call) checkSimulated(r *route) error {
 	}
 	skipped := c.requested(r.skipped)
 	for _, node := range append(list(c.vars.get("node")), list(c.query.Get("nodes"))...) {
-		if strings.Contains(node, ":") || net.ParseIP(node) != nil {
+		if (strings.Contains(node, ":") && !isRoleFilter(node)) || net.ParseIP(node) != nil {
 			skipped = append(skipped, "node filter ["+shorten(node)+"]")
 		}
 	}
@@ -110,6 +110,10 @@ var missingAPIs = strings.Fields(`
 // says that wlmsim lacks it.
 func (c *call) errNoRoute() error {
 	path := strings.Trim(c.r.URL.Path, "/")
+	if parts := segments(path); parts[0] == "_rules" && (len(parts) == 2 || len(parts) == 3) {
+		return cluster.Errorf(cluster.ResourceNotFound,
+			"Couldn't find a feature type with name: %s. Make sure you have registered it.", shorten(parts[1]))
+	}
 	inPath := func(api string) bool { return strings.Contains("/"+path+"/", "/"+api+"/") }
 	hint := ""
 	if path == "_cat" || path == "_list" || slices.ContainsFunc(missingAPIs, inPath) {

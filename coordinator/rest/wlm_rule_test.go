@@ -2,12 +2,14 @@ package rest_test
 
 import (
 	"net/http"
+	"net/http/httptest"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
+	"github.com/wlmsim/wlmsim/wlm"
 )
 
 func TestDottedRuleKeysAreInvalidWhenStrict(t *testing.T) {
@@ -39,4 +41,27 @@ func TestRuleUpdateReplacesTheWholePrincipal(t *testing.T) {
 
 		require.Contains(t, r.Body.String(), `"principal":`+row.want, row.update)
 	}
+}
+
+func TestRuleWithAPrincipalIsInvalidWithoutPrincipals(t *testing.T) {
+	w := newWorld(t, func(c *rest.Config) { c.NoPrincipals, c.Switches.RuleStore = true, wlm.StoreIndex })
+	w.cluster.apply(t, &cluster.CreateGroup{Group: cluster.Group{ID: "g", Name: "g"}})
+	create := func(attribute string) *httptest.ResponseRecorder {
+		return w.do(http.MethodPut, "/_rules/workload_group", `{"description":"d","workload_group":"g",`+attribute+`}`)
+	}
+
+	r := create(`"principal":{"username":["alice"]}`)
+	require.Equal(t, http.StatusBadRequest, r.Code)
+	require.Equal(t, "principal is not a valid attribute within the workload_group feature.", reason(t, r))
+	require.Equal(t, http.StatusBadRequest, w.do(http.MethodGet, "/_rules/workload_group?principal.role=a", "").Code)
+
+	require.Empty(t, create(`"index_pattern":["logs*"]`).Header().Get("Warning"))
+	r = create(`"index_pattern":["*"]`)
+	require.Equal(t, http.StatusOK, r.Code)
+	require.Contains(t, r.Header().Get("Warning"), "its own reads of [.wlm_rules]")
+}
+
+func TestParseErrorOfARuleHasThePositionOfItsToken(t *testing.T) {
+	r := newWorld(t).do(http.MethodPut, "/_rules/workload_group", "{\n \"principal\": {\"username\": \"alice\"}}")
+	require.Equal(t, "[2:28] Expected START_ARRAY token for principal attribute but got VALUE_STRING", reason(t, r))
 }

@@ -2,6 +2,7 @@ package rest_test
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"testing"
@@ -54,4 +55,14 @@ func TestOverlappingStatsRequestsAreIndependent(t *testing.T) {
 
 		require.Contains(t, <-second, `"_nodes":{"total":2,"successful":2,"failed":0}`)
 	})
+}
+
+func TestRoleFiltersSelectNodesInOrder(t *testing.T) {
+	for _, row := range []struct {
+		filter string
+		total  int
+	}{{"data:true", 2}, {"coordinating_only:true", 0}, {"_all,cluster_manager:false", 1}, {"cluster_manager:false,_all", 2}} {
+		r := newWorld(t).do(http.MethodGet, "/_wlm/"+row.filter+"/stats", "")
+		require.Contains(t, r.Body.String(), fmt.Sprintf(`"_nodes":{"total":%d,`, row.total), row.filter)
+	}
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"strconv"
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/internal/player/load"
@@ -31,10 +30,10 @@ func (p *Player) messageOf(a *scenario.Action) load.Message {
 			Path:   load.IndexPath(cmp.Or(a.OpenPit.Index, "_all"), "_search/point_in_time", query),
 		}
 	case a.GetGroups != nil:
-		return load.Message{
-			Method: http.MethodGet,
-			Path:   groupsPath + "?local=" + strconv.FormatBool(a.GetGroups.Local),
+		if a.GetGroups.Local {
+			return load.Message{Method: http.MethodGet, Path: groupsPath + "?local=true"}
 		}
+		return load.Message{Method: http.MethodGet, Path: groupsPath}
 	case a.GetStats != nil:
 		return load.Message{
 			Method: http.MethodGet,

@@ -25,6 +25,8 @@ type write struct {
 	previousReleased <-chan struct{}
 	// recreates is set for a put_group that began while a deletion of its group was undecided.
 	recreates bool
+	// follows is set if the write began while another write to its target was undecided.
+	follows bool
 
 	// The mutex of [pendingWrites] guards the following fields.
 	sent       *writeRequest // the write's latest request, or nil while the write waits to send one
@@ -59,6 +61,7 @@ func (p *pendingWrites) add(a *scenario.Action) *write {
 	earlier := p.byTarget[t]
 	if len(earlier) > 0 {
 		w.previousReleased = earlier[len(earlier)-1].released
+		w.follows = true
 	}
 	deletes := func(e *write) bool { return e.step.DeleteGroup != nil }
 	w.recreates = a.PutGroup != nil && slices.ContainsFunc(earlier, deletes)

@@ -124,5 +124,17 @@ func describeState(node nodeURL) (lines []string, err error) {
 			lines = append(lines, fmt.Sprintf("%s %s = %v", name, strings.Join(path, "."), value))
 		})
 	}
+
+	// Releases up to 0.21.0 list the stored static setting as persistent, and later ones among the defaults.
+	const static = "wlm.rule.sync_refresh_interval_ms"
+	response, err := node.send("GET /_cluster/settings?flat_settings=true&include_defaults=true")
+	if err != nil {
+		return nil, err
+	}
+	walkJSON(response, func(path []string, value any) {
+		if strings.Join(path, ".") == "defaults."+static {
+			lines = append(lines, fmt.Sprintf("settings persistent.%s = %v", static, value))
+		}
+	})
 	return lines, nil
 }
