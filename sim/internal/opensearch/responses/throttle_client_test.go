@@ -37,6 +37,9 @@ type call struct {
 
 func newReplayClient(nodes *replayCluster) *replayClient {
 	c := &replayClient{replayCluster: nodes, started: map[string]*call{}}
+	for i, name := range c.names {
+		c.save(name, nodeID(i))
+	}
 	var bulk strings.Builder
 	for i := range 5 {
 		fmt.Fprintf(&bulk, "{\"index\":{\"_id\":\"%d\"}}\n{\"a\":%d}\n", i, i)

@@ -45,6 +45,7 @@ func nodeID(i int) string { return node.NewID(uint64(i)) }
 // replayCluster is the nodes of one case on a simulated network.
 type replayCluster struct {
 	t       *testing.T
+	strict  bool
 	network *netsim.Network
 	names   []string
 	nodes   map[string]*node.Node
@@ -56,6 +57,9 @@ func (c *replayCluster) start(shapeName string) {
 	require.True(c.t, known, "unknown cluster %q", shapeName)
 	switches, err := wlm.Profile(wlm.Profile310)
 	require.NoError(c.t, err)
+	if c.strict {
+		switches.DimensionKey = cluster.KeyBy // as --strict does
+	}
 	loopback := netsim.Faults{Latency: &netsim.Range{Min: 50 * time.Microsecond, Max: 200 * time.Microsecond}}
 	c.network, err = netsim.New(netsim.Config{Link: loopback})
 	require.NoError(c.t, err)
@@ -67,7 +71,7 @@ func (c *replayCluster) start(shapeName string) {
 			Name: name, ID: nodeID(i), Roles: []cluster.Role{scenario.RoleOf(name)}, Switches: switches,
 			Store: replica.Memory(), Found: i == 0, Settings: live.Settings(), Seeds: seeds, Seed: uint64(i), Holds: true,
 			DataNode: datanode.Config{Processors: 8, Workers: shape.workers, Queue: shape.queue},
-			REST:     rest.Config{Documents: store},
+			REST:     rest.Config{Documents: store, Strict: c.strict},
 		}
 		if len(c.names) == 1 {
 			config.Roles = append(config.Roles, cluster.Data)

@@ -24,6 +24,8 @@ import (
 type recordedCase struct {
 	Name, Cluster string
 	Steps         []recordedStep
+
+	strict bool // The nodes run as with --strict.
 }
 
 type recordedStep struct {
@@ -62,7 +64,7 @@ func TestThrottleRespondsAsRecorded(t *testing.T) {
 	known := responses.ReadKnown(string(text))
 	for _, file := range files {
 		name := strings.TrimSuffix(filepath.Base(file), ".jsonl")
-		if name == "observed" || strings.HasSuffix(name, "-unsettled") {
+		if strings.HasPrefix(name, "observed") || strings.HasSuffix(name, "-unsettled") {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {
@@ -76,22 +78,42 @@ func TestThrottleRespondsAsRecorded(t *testing.T) {
 	}
 }
 
-func TestThrottleReplayFindsEachKindOfDifference(t *testing.T) {
-	const file = "testdata/throttle/pool.jsonl"
-	for name, change := range map[string][2]string{
-		"status":         {`"status":429,"response"`, `"status":200,"response"`},
-		"reason":         {"per-node limit of 1", "per-node limit of 2"},
-		"failed shards":  {`"failed":0`, `"failed":1`},
-		"counter":        {`total_throttled":1`, `total_throttled":2`},
-		"order of group": {`"settings":{},"throttling":{"node_limit":1}`, `"throttling":{"node_limit":1},"settings":{}`},
+// known.txt excuses some steps of these cases, because wlmsim accepts more than OpenSearch by default.
+func TestStrictNodesRespondAsRecordedWhereOthersAreLenient(t *testing.T) {
+	for _, lenient := range []struct{ file, prefix string }{
+		{"plugin", "throttling.attribute of"},
+		{"plugin", "parameters of the group routes"},
+		{"rule-routes", "dotted principal keys"},
 	} {
-		text, err := os.ReadFile(file)
-		require.NoError(t, err)
-		first, _, _ := strings.Cut(string(text), "\n")
-		var c recordedCase
-		require.NoError(t, json.Unmarshal([]byte(strings.ReplaceAll(first, change[0], change[1])), &c))
-		differences, _ := checkCase(t, "pool", c, nil)
-		require.NotEmpty(t, differences, name)
+		for _, c := range casesNamed(t, lenient.file, lenient.prefix) {
+			c.strict = true
+			differences, _ := checkCase(t, lenient.file, c, nil)
+			require.Empty(t, differences)
+		}
+	}
+}
+
+func TestThrottleReplayFindsEachKindOfDifference(t *testing.T) {
+	for _, row := range []struct{ name, file, prefix, from, to string }{
+		{"status", "pool", "", `"status":429,"response"`, `"status":200,"response"`},
+		{"reason", "pool", "", "per-node limit of 1", "per-node limit of 2"},
+		{"failed shards", "pool", "", `"failed":0`, `"failed":1`},
+		{"timed out", "pool", "", `"timed_out":false`, `"timed_out":true`},
+		{"counter", "pool", "", `total_throttled":1`, `total_throttled":2`},
+		{"order of group", "pool", "", `"settings":{},"throttling":{"node_limit":1}`, `"throttling":{"node_limit":1},"settings":{}`},
+		{"value of a rule", "rule-routes", "the life of a rule", `["bob","alice"]`, `["bob"]`},
+		{"acknowledged", "rule-routes", "the life of a rule", `"acknowledged":false`, `"acknowledged":true`},
+		{"stats", "stats", "stats by node", `"total_completions":1`, `"total_completions":2`},
+		{"table", "stats", "the table of stats", `| 4 | 0 |`, `| 5 | 0 |`},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			text, err := os.ReadFile("testdata/throttle/" + row.file + ".jsonl")
+			require.NoError(t, err)
+			changed := decodeCases(t, bytes.ReplaceAll(text, []byte(row.from), []byte(row.to)))
+			i := slices.IndexFunc(changed, func(c recordedCase) bool { return strings.HasPrefix(c.Name, row.prefix) })
+			differences, _ := checkCase(t, row.file, changed[i], nil)
+			require.NotEmpty(t, differences)
+		})
 	}
 }
 
@@ -113,9 +135,21 @@ func checkCase(t *testing.T, file string, c recordedCase, known responses.Known)
 	return own.Check(replayCase(t, prefix, c))
 }
 
-func readCases(t *testing.T, file string) (cases []recordedCase) {
+// casesNamed returns the cases of a file whose names begin with prefix.
+func casesNamed(t *testing.T, file, prefix string) []recordedCase {
+	isOther := func(c recordedCase) bool { return !strings.HasPrefix(c.Name, prefix) }
+	cases := slices.DeleteFunc(readCases(t, "testdata/throttle/"+file+".jsonl"), isOther)
+	require.NotEmpty(t, cases, prefix)
+	return cases
+}
+
+func readCases(t *testing.T, file string) []recordedCase {
 	text, err := os.ReadFile(file)
 	require.NoError(t, err)
+	return decodeCases(t, text)
+}
+
+func decodeCases(t *testing.T, text []byte) (cases []recordedCase) {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
 	for decoder.More() {
@@ -132,7 +166,7 @@ func readCases(t *testing.T, file string) (cases []recordedCase) {
 func replayCase(t *testing.T, prefix string, c recordedCase) (differences []responses.Difference) {
 	defer synctest.Guard(testenv.Seed(t))()
 	require.NoError(t, bubble.Run(func() {
-		nodes := &replayCluster{t: t}
+		nodes := &replayCluster{t: t, strict: c.strict}
 		defer nodes.close()
 		nodes.start(c.Cluster)
 		client := newReplayClient(nodes)
@@ -149,87 +183,4 @@ func replayCase(t *testing.T, prefix string, c recordedCase) (differences []resp
 		}
 	}))
 	return differences
-}
-
-// compared returns the part of an outcome that must match.
-func (o outcome) compared() string {
-	return fmt.Sprint(o.Status, " ", comparedBody(o.Response), " ", o.Counters)
-}
-
-func comparedBody(text json.RawMessage) string {
-	var body struct {
-		Error     json.RawMessage
-		Responses []json.RawMessage
-		Shards    *struct{ Failed int } `json:"_shards"`
-		Groups    []json.RawMessage     `json:"workload_groups"`
-		Mode      string                `json:"resiliency_mode"`
-	}
-	if len(text) == 0 {
-		return ""
-	}
-	if json.Unmarshal(text, &body) != nil { // not an object
-		return jsonTokens(text)
-	}
-	var parts []string
-	switch {
-	case bytes.HasPrefix(body.Error, []byte("{")):
-		return comparedError(body.Error)
-	case body.Responses != nil:
-		for _, item := range body.Responses {
-			var o outcome
-			_ = json.Unmarshal(item, &o) // an item without a status differs anyway
-			parts = append(parts, fmt.Sprint(o.Status, " ", comparedBody(item)))
-		}
-	case body.Shards != nil:
-		return fmt.Sprint(body.Shards.Failed, " shards failed")
-	case body.Groups != nil:
-		for _, group := range body.Groups {
-			parts = append(parts, comparedBody(group))
-		}
-		slices.Sort(parts)
-	case body.Mode != "":
-		return jsonTokens(text, "_id", "updated_at")
-	default:
-		return ""
-	}
-	return "[" + strings.Join(parts, ", ") + "]"
-}
-
-// comparedError omits what depends on timing: the phase in which a search was cancelled, and the
-// statistics of a full pool.
-func comparedError(text json.RawMessage) string {
-	var e struct{ Type, Reason string }
-	switch err := json.Unmarshal(text, &e); {
-	case err != nil:
-		return string(text)
-	case bytes.Contains(text, []byte("cancelled")):
-		return "cancelled"
-	case e.Type == "rejected_execution_exception" && !strings.HasPrefix(e.Reason, "Request throttled"):
-		return e.Type + ": full pool"
-	}
-	return e.Type + ": " + e.Reason
-}
-
-// jsonTokens returns a JSON value in a form that keeps the order of fields and tells 1 from 1.0,
-// without the scalar fields that have the omitted names.
-func jsonTokens(text json.RawMessage, omitted ...string) string {
-	decoder := json.NewDecoder(bytes.NewReader(text))
-	decoder.UseNumber()
-	var tokens []string
-	for token, err := decoder.Token(); err == nil; token, err = decoder.Token() {
-		switch v := token.(type) {
-		case string:
-			if slices.Contains(omitted, v) {
-				_, _ = decoder.Token()
-				continue
-			}
-			token = fmt.Sprintf("%q", v)
-		case json.Number:
-			if f, err := v.Float64(); err == nil && strings.ContainsAny(v.String(), ".eE") {
-				token = fmt.Sprintf("%gf", f)
-			}
-		}
-		tokens = append(tokens, fmt.Sprint(token))
-	}
-	return strings.Join(tokens, " ")
 }
