@@ -95,7 +95,7 @@ variants:
   multi_search_tag=inherited: "covered by [a-later-item-of-a-multi-search-inherits-a-group](3.10/a-later-item-of-a-multi-search-inherits-a-group.yaml)"
   rule_match=pooled: "covered by [the-rules-of-a-group-combine](3.10/the-rules-of-a-group-combine.yaml)"
   rule_store=index: "covered by [a-restarted-node-has-no-rules](3.10/a-restarted-node-has-no-rules.yaml)"
-  rule_deletion=after_refresh: "only changes for how long the API shows a deleted rule"
+  rule_deletion=after_refresh: "covered by [a-deleted-rule-blocks-its-group](3.10/a-deleted-rule-blocks-its-group.yaml)"
   manager_timeout=invalid: "only changes which parameters the API accepts"
   resource_cancellation=miscounted: "covered by [a-cpu-limit-cancels-one-task-a-second](resources/a-cpu-limit-cancels-one-task-a-second.yaml)"
   monitor_resources=exempt: "a fix in 3.10; see [a-monitor-group-is-never-rejected](resources/a-monitor-group-is-never-rejected.yaml)"
