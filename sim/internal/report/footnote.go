@@ -48,7 +48,7 @@ func (p *printer) explainTerms(results []*result.Result) {
 		case r.Profile == wlm.ProfileSubmitted:
 			p.explain(`Profile "submitted" imitates the pull request that adds throttling to OpenSearch, as it was before code review.`)
 		case r.Profile == wlm.ProfileReviewed:
-			p.explain(`Profile "reviewed" imitates the pull request that adds throttling to OpenSearch, as it was after code review.`)
+			p.explain(`Profile "reviewed" imitates the pull request that adds throttling to OpenSearch, with its review's comments applied.`)
 		}
 	}
 }
