@@ -9,6 +9,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/wlm"
 )
 
 // groupWith creates a group without throttling, whose ID is "id-" and its name.
@@ -44,7 +45,7 @@ func TestSettingsComeFromTheRequestThenTheGroupThenTheCluster(t *testing.T) {
 	}
 
 	for _, row := range rows {
-		got := fmt.Sprint(coordinator.LimitsOf(&row.request, w.State().Group(row.group), w.State()))
+		got := fmt.Sprint(coordinator.LimitsOf(&row.request, w.State().Group(row.group), w.State(), wlm.ZeroAtOnce))
 		require.Equal(t, row.want, got, row.name)
 	}
 }
@@ -68,7 +69,7 @@ func TestNewClusterDefaultReachesAGroupThatHasSearched(t *testing.T) {
 }
 
 func TestAnIntervalOfZeroCancelsAtOnce(t *testing.T) {
-	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
+	inBubble(t, options{wlm: reviewedWith(t, "zero_cancel_interval", "at_once")}, func(t *testing.T, w *tracedWorld) {
 		w.groupWith("plain", nil)
 		w.groupWith("never", map[string]string{"search.cancel_after_time_interval": "-1"})
 		w.groupWith("zero", map[string]string{"search.cancel_after_time_interval": "0"})
