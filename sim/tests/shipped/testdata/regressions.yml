@@ -98,4 +98,5 @@ variants:
   rule_deletion=after_refresh: "covered by [a-deleted-rule-blocks-its-group](3.10/a-deleted-rule-blocks-its-group.yaml)"
   manager_timeout=invalid: "only changes which parameters the API accepts"
   resource_cancellation=miscounted: "covered by [a-cpu-limit-cancels-one-task-a-second](resources/a-cpu-limit-cancels-one-task-a-second.yaml)"
+  zero_cancel_interval=at_once: "covered by [a-group-cancels-at-once](3.10/a-group-cancels-at-once.yaml)"
   monitor_resources=exempt: "a fix in 3.10; see [a-monitor-group-is-never-rejected](resources/a-monitor-group-is-never-rejected.yaml)"
