@@ -36,7 +36,7 @@ func (s RuleSet) Refreshed(stored []*cluster.Rule, switches *wlm.Switches) RuleS
 	}
 
 	if switches.RuleMatch == wlm.MatchPooled {
-		next.pools = refreshPools(s.pools, s.loaded, next.loaded)
+		next.pools = refreshPools(s.pools, s.loaded, next.loaded, switches.IndexMatch)
 	}
 	return next
 }
@@ -81,6 +81,17 @@ func (s RuleSet) OtherGroups(p wlm.Principal, index string) []string {
 	search := newPooledSearch(s, p, index)
 	search.secured = true
 	return search.otherGroups()
+}
+
+// HasDisabledRule reports whether changing or deleting a rule has removed a value that another rule still needs.
+func (s RuleSet) HasDisabledRule() bool {
+	size := func(pools []rulePool) (sum int) {
+		for i := range pools {
+			sum += pools[i].size()
+		}
+		return sum
+	}
+	return size(s.pools) < size(RuleSet{}.Refreshed(s.stored, s.switches).pools)
 }
 
 // LoadRules performs a refresh of the auto-tagging rules that finds those of the given state. With

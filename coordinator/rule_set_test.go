@@ -82,7 +82,8 @@ func randomRule(random *rand.Rand, id, group string) *cluster.Rule {
 func TestRuleSetAgreesWithTheModelThroughChanges(t *testing.T) {
 	switches := releasedSwitches(t)
 	random := rand.New(rand.NewPCG(testenv.Seed(t), 1))
-	for range testenv.Iterations(20, 500) {
+	for round := range testenv.Iterations(20, 500) {
+		switches.IndexMatch = []wlm.IndexMatch{wlm.IndexWildcard, wlm.IndexPrefix}[round%2]
 		groups := make([]string, 2+random.IntN(25))
 		for i := range groups {
 			groups[i] = fmt.Sprintf("%x", random.Uint64())
