@@ -51,3 +51,17 @@ func TestOneNoteIfGroupIDsCanMoveASearch(t *testing.T) {
 		})
 	}
 }
+
+func TestRulesThatMatchOnlyTogetherGetNoWarning(t *testing.T) {
+	const file = `
+cluster: {indices: {logs: {}, shop: {}}}
+groups: {g: {}}
+rules: {a: {group: g, users: [alice], indices: [logs]}, b: {group: g, users: [bob], indices: [shop]}}
+steps: [{at: 1s, search: s, user: alice, index: shop, expect: 200}]
+`
+	for switches, warnings := range map[string]int{"{}": 0, "{rule_match: separate}": 2} {
+		f, err := scenario.Parse("test.yaml", []byte(file+"switches: "+switches))
+		require.NoError(t, err)
+		require.Len(t, f.Warnings(), warnings, switches)
+	}
+}
