@@ -46,9 +46,6 @@ func TestBurstAndRecordingShowADisabledRule(t *testing.T) {
 	r.awaitRules()
 	r.change(http.MethodDelete, "/_rules/workload_group/"+sibling, "")
 	r.awaitRules()
-	margin()
-	r.change(http.MethodPut, "/_cluster/settings", `{"persistent": {"search.max_keep_alive": "1h"}}`)
-	r.awaitRules() // A second refresh passes, so that a replay has loaded the deletion in any phase.
 
 	code, out, errs := r.try("burst --user alice")
 	require.Zero(t, code, errs)

@@ -13,6 +13,7 @@ import (
 	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/sim/internal/live/control"
 	"github.com/wlmsim/wlmsim/sim/internal/outcome"
+	"github.com/wlmsim/wlmsim/wlm"
 )
 
 // These limits bound the memory of a recording, and the time that its replay takes.
@@ -28,6 +29,10 @@ type snapshot struct {
 	leftOut         omissions
 	failedInHandler outcome.Counts // searches that the HTTP handler failed, which never became events
 	late            outcome.Counts // responses to searches that began after an early stop
+
+	// loadedUpdates counts the events at the start that were in force before the first search or fault, but that
+	// the initial state cannot express; see [journal.advanceInitialState].
+	loadedUpdates int
 
 	revision int // counts the changes that are worth saving
 	// stoppedEarly is true if recording stopped while the cluster kept running. Events that were in progress then
@@ -45,6 +50,7 @@ type snapshot struct {
 // show how many searches came too late for the file.
 type journal struct {
 	warn         func(why string) // reports an early stop
+	switches     wlm.Switches     // those of the nodes
 	sockets      sockets
 	stopping     sync.Once
 	initialFixed atomic.Bool // set by the first search or fault; see [journal.advanceInitialState]
