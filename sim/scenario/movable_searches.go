@@ -79,10 +79,13 @@ func (f *File) movableNotes() []Warning {
 	}
 	m := movable[0]
 	simulated := "Here the seed draws the IDs, so try --seeds 1..100"
-	if m.User == "" {
-		simulated = "This run cannot show that, because the search has no user"
-	} else if len(f.GroupIDs) > 0 {
+	switch {
+	case m.User == "":
+		simulated = "This run cannot show that, because the search has no user where the rules see it"
+	case len(f.GroupIDs) > 0:
 		simulated = "Here group_ids gives IDs; to draw others, add --set 'group_ids={}'"
+	case f.Explore != nil:
+		simulated = "Here the seed draws the IDs, so try others, as with --set seed=1"
 	}
 	return []Warning{f.warning(m.path,
 		"with the security plugin, the groups' random IDs decide whether %s on index %q gets %s or %s, because their rules overlap. "+
@@ -116,12 +119,17 @@ type rulePeriod struct {
 func (f *File) rulePeriods() (periods []rulePeriod) {
 	switches, _ := f.NodeSwitches() // Parse has rejected invalid switches.
 	actions := slices.Concat(f.actions(InRun), f.actions(InExplore))
+	declared := slices.Clone(f.Rules)
+	for i := range f.Remotes {
+		_, rules := f.Remotes[i].Qualified()
+		declared = append(declared, rules...)
+	}
 	groups := map[string]bool{}
-	for _, r := range f.Rules {
+	for _, r := range declared {
 		groups[r.Group] = true
 	}
 	var edits []int
-	staysDisabled := cluster.Mode(f.Cluster.Settings[cluster.SettingMode]) == cluster.Disabled
+	staysDisabled := cluster.Mode(f.Cluster.Settings[cluster.SettingMode]) == cluster.Disabled && len(f.Remotes) == 0
 	for i, a := range actions {
 		staysDisabled = staysDisabled && a.PutSettings == nil
 		if a.PutRule != nil {
@@ -140,8 +148,8 @@ func (f *File) rulePeriods() (periods []rulePeriod) {
 
 	for _, remote := range append([]string{""}, f.aliases()...) {
 		stored := fileRules{isHere: func(group string) bool { return f.RemoteOf(group) == remote }}
-		for i := range f.Rules {
-			stored.put(&f.Rules[i])
+		for i := range declared {
+			stored.put(&declared[i])
 		}
 		current := rulePeriod{remote: remote, rules: coordinator.RuleSet{}.Refreshed(stored.rules, &switches)}
 		for _, i := range edits {

@@ -16,6 +16,7 @@ func TestOneNoteIfGroupIDsCanMoveASearch(t *testing.T) {
 		three   = "rules: {t0: {group: a, indices: ['t0-*']}, t1: {group: b, indices: ['t1-*']}, rest: {group: c, indices: ['*']}}\n"
 		apart   = "rules: {t0: {group: a, indices: ['t0-*']}, t1: {group: b, indices: ['t1-*']}, rest: {group: c, indices: [other]}}\n"
 		named   = "rules: {t0: {group: a, users: ['*'], indices: ['t0-*']}, t1: {group: b, users: ['*'], indices: ['t1-*']}, rest: {group: c, indices: ['*']}}\n"
+		far     = "remotes: {far: {cluster: {indices: {t0-1: {}}}, groups: {a: {}, b: {}, c: {}},\n  " + three + "  }}\n"
 		addsOne = "{at: 10s, put_rule: t1, group: b, indices: ['t1-*']}"
 	)
 	rows := []struct{ name, file, want string }{
@@ -24,10 +25,13 @@ func TestOneNoteIfGroupIDsCanMoveASearch(t *testing.T) {
 		{"a terms lookup", three + "steps: [{at: 0s, search: s, user: ann, index: other, lookups: [t1-1]}]", `search "s" on index "t1-1"`},
 		{"an exploration", three + "explore: {node: m1, actors: {one: [{search: s, user: ann, index: t0-1}]}, observe: {s: s.status}}", `search "s"`},
 		{"two indices", apart + "steps: [{at: 0s, search: s, user: ann, index: 't0-1,other'}]", `gets group "c" or group "a"`},
+		{"on a remote node", far + "steps: [{at: 0s, search: s, user: ann, index: t0-1, via: far-m1}]", `gets group "far-a" or group "far-c"`},
+		{"across clusters", far + "steps: [{at: 0s, search: s, user: ann, index: 'far:t0-1'}]", "the search has no user"},
 		{"after a new rule", two + "steps: [" + addsOne + ", {at: 20s, search: s, user: ann, index: t0-1}]", `search "s"`},
 		{"before a deletion is loaded", three + "steps: [{at: 1s, delete_rule: t1}, {at: 2s, search: s, user: ann, index: t0-1}]", `search "s"`},
 
 		{"two groups", two + "steps: [{at: 0s, search: s, user: ann, index: t0-1}]", ""},
+		{"a local search beside remote rules", far + "steps: [{at: 0s, search: s, user: ann, index: t0-1}]", ""},
 		{"no overlap", apart + "steps: [{at: 0s, search: s, user: ann, index: t0-1}]", ""},
 		{"only the catch-all matches", three + "steps: [{at: 0s, search: s, user: ann, index: other}]", ""},
 		{"a header", three + "steps: [{at: 0s, search: s, user: ann, index: t0-1, group: a}]", ""},
