@@ -123,6 +123,7 @@ func TestRuleBugIsExcusedOnlyAsModelled(t *testing.T) {
 		{"a restart", func(r *ruleRun) { r.rule("a", alice, nil); r.restart(); time.Sleep(5 * time.Second) }, "", check.NoRulesYet},
 		{"an overdue first refresh", func(r *ruleRun) { r.rule("a", alice, nil); r.restart(); time.Sleep(6 * time.Second) }, none, ""},
 		{"monitor_only", frozen, "", check.RulesFrozen},
+		{"a restart under monitor_only", func(r *ruleRun) { frozen(r); r.restart() }, "", check.RulesFrozen},
 		{"enabled since the last refresh", func(r *ruleRun) { frozen(r); r.setMode("enabled") }, "", check.RulesFrozen},
 		{"enabled, but no refresh follows", func(r *ruleRun) { frozen(r); r.setMode("enabled"); time.Sleep(6 * time.Second) }, none, ""},
 		{"enabled and refreshed", func(r *ruleRun) { frozen(r); r.setMode("enabled"); r.refresh() }, "a", ""},
