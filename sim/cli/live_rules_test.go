@@ -4,6 +4,7 @@ import (
 	"encoding/json/v2"
 	"fmt"
 	"net/http"
+	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -74,4 +75,15 @@ func TestRecordingKeepsTheIDsThatDecideBetweenRules(t *testing.T) {
 	for _, id := range ids {
 		require.Contains(t, text, id)
 	}
+}
+
+func TestImportOfAnIdleClusterStillChecksItsRules(t *testing.T) {
+	r := startRecorded(t)
+	group := r.limit("g", "1")
+	r.createRule(group, `"principal": {"username": ["alice"]}`)
+	r.createRule(group, `"index_pattern": ["logs"]`)
+
+	code, _, errs := command("import", r.Nodes[1].URL, "--for=1s", "-o", filepath.Join(t.TempDir(), "idle.yaml"))
+	require.Equal(t, 3, code, errs)
+	require.Regexp(t, `(?s)warning .*"g".*advice .*received no searches`, errs)
 }
