@@ -114,6 +114,7 @@ func ExampleCluster_Hold() {
 // can throttle before its counters exist, and no rejection is counted on the default group.
 func ExampleExplore() {
 	result := simtest.Explore(simtest.Example("ExampleExplore"), simtest.Exploration{Scenario: `
+groups: {other: {node_limit: 1}} # the first limit of a cluster is late itself
 explore:
   node: m1
   preemptions: 1

@@ -85,7 +85,7 @@ func TestRestartedNodeLoadsItsRulesBesideOtherFaults(t *testing.T) {
 	testenv.Slow(t)
 	for _, fault := range []string{
 		"{at: 7s, pause: c1, for: 6s}",
-		"{at: 5s, partition: [[c1], [m1, d1]], for: 8s}",
+		"{at: 5s, link: [c1, rest], loss: 1, for: 8s}",
 		"{at: 5s, delay: applier.published, node: c1, for: 9s}",
 		"{at: 8s, crash: c1, for: 1s}",
 	} {

@@ -132,6 +132,7 @@ var breakingChanges = map[string]string{
 	"regression/a-seed-misses-a-join.yaml":                          "steps.2.for=1m",
 	"regression/a-manager-that-left-gets-a-vote.yaml":               "steps.3={at: 6s, crash: m2}",
 	"3.10/a-shared-permit-waits-for-the-pool.yaml":                  "load.others.clients=1",
+	"3.10/rules-are-frozen-unless-enabled.yaml":                     "switches.rule_store=state",
 	"load/a-full-pool-ends-a-scroll.yaml":                           "cluster.queue=2",
 	"load/a-distant-node-is-not-silent.yaml":                        "steps.1={at: 2s, link: [m1, d1], loss: 1, for: 2s}",
 	"3.10/a-serial-multi-search-does-not-overtake-its-release.yaml": "steps.serial.max_concurrent=2",
