@@ -14,6 +14,7 @@ import (
 type ruleSet struct {
 	rules       []*cluster.Rule
 	lastVersion uint64 // lastVersion is that of the latest state with these rules.
+	tags        tagCache
 	next        *ruleSet
 }
 
