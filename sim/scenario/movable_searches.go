@@ -32,6 +32,7 @@ func (f *File) MovableSearches() (movable []MovableSearch) {
 	if len(periods) == 0 {
 		return nil
 	}
+	named := f.namedUsers()
 
 	for _, l := range f.Filled().Load {
 		clusters := []string{f.RemoteOf(l.Via.Word)}
@@ -42,7 +43,7 @@ func (f *File) MovableSearches() (movable []MovableSearch) {
 		if l.Trace != "" {
 			sent.until = Duration(MaxTime)
 		}
-		if m, found := findMovable(periods, clusters, sent, f.Senders(&l)); found {
+		if m, found := findMovable(periods, named, clusters, sent, f.Senders(&l)); found {
 			m.Source, m.path = fmt.Sprintf("load %q", l.Name), "load."+l.Name
 			movable = append(movable, m)
 		}
@@ -54,7 +55,7 @@ func (f *File) MovableSearches() (movable []MovableSearch) {
 			continue
 		}
 		senders := slices.Values(contexts.senders(a.Search))
-		if m, found := findMovable(periods, []string{f.RemoteOf(a.Search.Via)}, f.spanOfAction(i), senders); found {
+		if m, found := findMovable(periods, named, []string{f.RemoteOf(a.Search.Via)}, f.spanOfAction(i), senders); found {
 			m.Source, m.path = fmt.Sprintf("search %q", a.ID()), "explore"
 			if i < len(f.Steps) {
 				m.path = fmt.Sprintf("steps[%d]", i)
@@ -218,12 +219,55 @@ func (s *fileRules) remove(name string) *cluster.Rule {
 	return old
 }
 
+// namedUsers has the users that a file's rules name. A load can have 100,000 users, and the rules treat all others
+// alike, so only one of those needs to be matched.
+type namedUsers struct {
+	exact    map[string]bool
+	prefixes []string
+}
+
+func (f *File) namedUsers() namedUsers {
+	rules := slices.Clone(f.Rules)
+	for _, r := range f.Remotes {
+		rules = append(rules, r.Rules...)
+	}
+	for _, a := range slices.Concat(f.actions(InRun), f.actions(InExplore)) {
+		if a.PutRule != nil {
+			rules = append(rules, a.PutRule.Rule)
+		}
+	}
+
+	named := namedUsers{exact: map[string]bool{}}
+	for _, r := range rules {
+		for _, user := range r.Users {
+			named.exact[user] = true
+			if prefix, isPattern := strings.CutSuffix(user, "*"); isPattern {
+				named.prefixes = append(named.prefixes, prefix)
+			}
+		}
+	}
+	return named
+}
+
+// representative returns "" for a user whom no rule can match, and otherwise the user. A node may trim a name that
+// has a blank at an end, so such a name always stands for itself.
+func (n namedUsers) representative(user string) string {
+	begins := func(prefix string) bool { return strings.HasPrefix(user, prefix) }
+	padded := user != "" && (user[0] <= ' ' || user[len(user)-1] <= ' ')
+	if padded || n.exact[user] || slices.ContainsFunc(n.prefixes, begins) {
+		return user
+	}
+	return ""
+}
+
 // findMovable returns the first movable one of some searches, which are sent to the given clusters during a span of
 // time. It leaves Source and path empty.
-func findMovable(periods []rulePeriod, clusters []string, sent timeSpan, searches iter.Seq[Traced]) (MovableSearch, bool) {
+func findMovable(
+	periods []rulePeriod, named namedUsers, clusters []string, sent timeSpan, searches iter.Seq[Traced],
+) (MovableSearch, bool) {
 	seen := map[[3]string]bool{}
 	for s := range searches {
-		key := [3]string{s.User, strings.Join(s.Roles, "\x00"), s.Index}
+		key := [3]string{named.representative(s.User), strings.Join(s.Roles, "\x00"), s.Index}
 		if s.Group != "" || s.Index == anyIndex || seen[key] {
 			continue
 		}

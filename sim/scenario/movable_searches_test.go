@@ -27,6 +27,8 @@ func TestOneNoteIfGroupIDsCanMoveASearch(t *testing.T) {
 		{"two indices", apart + "steps: [{at: 0s, search: s, user: ann, index: 't0-1,other'}]", `gets group "c" or group "a"`},
 		{"on a remote node", far + "steps: [{at: 0s, search: s, user: ann, index: t0-1, via: far-m1}]", `gets group "far-a" or group "far-c"`},
 		{"across clusters", far + "steps: [{at: 0s, search: s, user: ann, index: 'far:t0-1'}]", "the search has no user"},
+		{"one user of many", "rules: {x: {group: a, users: [user-7], indices: ['t0-*']}, y: {group: b, users: [user-7], indices: ['t1-*']}, z: {group: c, users: [user-7], indices: ['*']}}\n" +
+			"load: {web: {users: 9, index: t0-1, burst: 9}}", `load "web"`},
 		{"after a new rule", two + "steps: [" + addsOne + ", {at: 20s, search: s, user: ann, index: t0-1}]", `search "s"`},
 		{"before a deletion is loaded", three + "steps: [{at: 1s, delete_rule: t1}, {at: 2s, search: s, user: ann, index: t0-1}]", `search "s"`},
 
