@@ -34,7 +34,9 @@ func seedsWithRuleBug(t *testing.T, text string, seeds uint64) (count uint64) {
 
 // Each row has rules that OpenSearch 3.10 misapplies, and the mitigation that docs/findings.md gives.
 func TestMitigationsOfRuleBugsWork(t *testing.T) {
-	testenv.Slow(t)
+	if testing.Short() {
+		t.Skip("plays hundreds of runs")
+	}
 	const base = `
 cluster: {managers: 1, data: 1, indices: {t0-1: {}, t1-1: {}, other: {}}}
 groups: {a: {}, b: {}, c: {}}
