@@ -88,7 +88,7 @@ func TestRestartedNodeLoadsItsRulesBesideOtherFaults(t *testing.T) {
 	for _, fault := range []string{
 		"{at: 7s, pause: c1, for: 6s}",
 		"{at: 5s, link: [c1, rest], loss: 1, for: 8s}",
-		"{at: 5s, delay: applier.published, node: c1, for: 9s}",
+		"{at: 7s, delay: applier.published, node: c1, for: 9s}\n  - {at: 8s, put_group: g, node_limit: 60}",
 		"{at: 8s, crash: c1, for: 1s}",
 	} {
 		passesWithSeeds(t, `
