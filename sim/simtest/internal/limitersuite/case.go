@@ -46,7 +46,7 @@ func (c testCase) validate() error {
 }
 
 // smaller returns the cases that lack a moment of c, a word of a moment or half of its repetitions, and those
-// with a lower limit.
+// with a lower limit. The last ones are [testCase.lessConcurrent].
 func (c testCase) smaller() (cases []testCase) {
 	moments := c.moments()
 	for i, moment := range moments {
@@ -68,6 +68,26 @@ func (c testCase) smaller() (cases []testCase) {
 				replace(strings.Join(slices.Concat(words[:j], words[j+1:]), "+"))
 			}
 		}
+	}
+	return append(cases, c.lessConcurrent()...)
+}
+
+// lessConcurrent returns the cases in which one word of the race happens before the race. If a bug needs only a
+// certain order of the words, shrinking thus ends without a race: "race a+b" becomes "b race a", and then "b a".
+func (c testCase) lessConcurrent() (cases []testCase) {
+	moments := c.moments()
+	race := slices.Index(moments, raceMoment)
+	if race < 0 || race == len(moments)-1 {
+		return nil
+	}
+	words, times := parseMoment(moments[race+1])
+	if len(words) == 1 || times > 1 {
+		return nil
+	}
+	for i, word := range words {
+		others := strings.Join(slices.Concat(words[:i], words[i+1:]), "+")
+		reordered := slices.Concat(moments[:race], []string{word, raceMoment, others}, moments[race+2:])
+		cases = append(cases, testCase(strings.Join(reordered, " ")))
 	}
 	return cases
 }

@@ -115,8 +115,10 @@ func (d *driver) playMoments(moments []string, gap time.Duration) {
 	for _, moment := range moments {
 		words, times := parseMoment(moment)
 		lastStep := d.scheduler.Steps() + maxRepeatSteps
-		for range min(times, 1+maxPollSteps/max(d.pollSteps, 1)) {
-			if d.isPast(lastStep) {
+		most := 1 + maxPollSteps/max(d.pollSteps, 1)
+		for played := range times {
+			if played == most || d.isPast(lastStep) {
+				d.suite.shortestSeries = min(played, cmp.Or(d.suite.shortestSeries, played))
 				break
 			}
 			d.moment(words, gap)

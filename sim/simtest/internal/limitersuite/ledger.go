@@ -69,6 +69,31 @@ func (l *ledger) count(p phase) (n int) {
 	return n
 }
 
+// limitChange describes two searches of one bucket that have read different limits.
+type limitChange struct {
+	older, newer *call // newer has read the newer cluster state, although it may have come first.
+}
+
+func (c limitChange) isRaise() bool { return c.newer.limit > c.older.limit }
+
+// lastLimitChange returns the last change that the limiter has seen in its calls before an event, if there is one.
+func (l *ledger) lastLimitChange(until stamp) (change limitChange, found bool) {
+	previous := map[wlm.Bucket]*call{}
+	for _, c := range l.calls {
+		if !c.began.before(until) {
+			continue
+		}
+		if p := previous[c.bucket]; p != nil && p.limit != c.limit {
+			change, found = limitChange{older: p, newer: c}, true
+			if c.read.state.Version() < p.read.state.Version() {
+				change = limitChange{older: c, newer: p}
+			}
+		}
+		previous[c.bucket] = c
+	}
+	return change, found
+}
+
 // fail records a violation, unless there is an earlier one.
 func (l *ledger) fail(when stamp, broken rule, format string, args ...any) {
 	if l.broken == nil || when.order < l.broken.when.order {

@@ -24,6 +24,7 @@ type design func(bug string) (plugin, simtest.LimiterOptions)
 type queue struct {
 	bug     string
 	timeout time.Duration
+	length  int // length is the number of places in each line.
 	mu      sync.Mutex
 	buckets map[wlm.Bucket]*line
 }
@@ -39,7 +40,7 @@ type waiter struct {
 }
 
 func newQueue(bug string) *queue {
-	return &queue{bug: bug, timeout: time.Second, buckets: map[wlm.Bucket]*line{}}
+	return &queue{bug: bug, timeout: time.Second, length: 10, buckets: map[wlm.Bucket]*line{}}
 }
 
 func queueing(bug string) (plugin, simtest.LimiterOptions) {
@@ -75,7 +76,7 @@ func (q *queue) Acquire(ctx context.Context, b wlm.Bucket, limit int) (func(), b
 		return release, true
 	case l.held >= limit && q.bug == "stays locked":
 		return nil, false
-	case l.places == 10 || l.held < limit:
+	case l.places == q.length || l.held < limit:
 		q.mu.Unlock()
 		return nil, false
 	}
@@ -94,6 +95,51 @@ func (q *queue) Acquire(ctx context.Context, b wlm.Bucket, limit int) (func(), b
 	case <-time.After(q.timeout):
 	}
 	return release, q.leave(l, w)
+}
+
+// longQueue is [queueing] with the given number of places.
+func longQueue(length int) design {
+	return func(bug string) (plugin, simtest.LimiterOptions) {
+		return func(context.Context, string) simtest.Plugin {
+			q := newQueue(bug)
+			q.length = length
+			return simtest.Plugin{Limiter: q}
+		}, simtest.LimiterOptions{}
+	}
+}
+
+// resizing has a lock-free semaphore for each bucket, to which each search first gives its own limit.
+func resizing(bug string) (plugin, simtest.LimiterOptions) {
+	type semaphore struct{ size, held atomic.Int64 }
+	return func(context.Context, string) simtest.Plugin {
+		var mu sync.Mutex
+		all := map[wlm.Bucket]*semaphore{}
+		return simtest.Plugin{Limiter: limiterFunc(func(_ context.Context, b wlm.Bucket, limit int) (func(), bool) {
+			mu.Lock()
+			if all[b] == nil {
+				all[b] = &semaphore{}
+				all[b].size.Store(int64(limit))
+			}
+			s := all[b]
+			if bug == "resizes without a lock" {
+				mu.Unlock()
+			} else {
+				defer mu.Unlock()
+			}
+			if size := s.size.Load(); size != int64(limit) && (bug != "ignores a raised limit" || size > int64(limit)) {
+				s.size.Store(int64(limit))
+			}
+			for {
+				held := s.held.Load()
+				if held >= s.size.Load() {
+					return nil, false
+				}
+				if s.held.CompareAndSwap(held, held+1) {
+					return func() { s.held.Add(-1) }, true
+				}
+			}
+		})}
+	}, simtest.LimiterOptions{}
 }
 
 // polling lets its searches wait for ever. It looks for a free permit ten times a second.

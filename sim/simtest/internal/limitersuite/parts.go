@@ -25,6 +25,27 @@ const (
 	groupWords  = "limit:0 limit:2 delete create by:username by:role by:group shared disable enable touch stale lag "
 )
 
+// These are the sizes of the large cases. A bug behind a greater capacity stays hidden, so a pass names them.
+const (
+	mostSearches = 1100 // This many searches hold permits together, follow each other, or have a user each.
+	mostWaiters  = 300  // This many searches wait together, or leave the queue one after the other.
+)
+
+// sized replaces SEARCHES and WAITERS in cases with the sizes above.
+func sized(cases ...testCase) []testCase {
+	sizes := strings.NewReplacer("SEARCHES", fmt.Sprint(mostSearches), "WAITERS", fmt.Sprint(mostWaiters))
+	for i, c := range cases {
+		cases[i] = testCase(sizes.Replace(string(c)))
+	}
+	return cases
+}
+
+// Sizes says how large the largest cases are, in the words of a pass and of the manual.
+func Sizes() string {
+	return fmt.Sprintf("%d permits in a bucket, %[1]d users, %d waiting searches, and %[2]d cancellations or timeouts in a row",
+		mostSearches, mostWaiters)
+}
+
 var parts = []part{
 	{tries: "load", steps: 60_000, fixed: []testCase{"limit:1"},
 		words: searchWords + "search end search+search end+end wait:3s"},
@@ -39,13 +60,13 @@ var parts = []part{
 		words: searchWords + "search other limit:1 cancel wait:3s " + groupWords},
 	{tries: "long searches", steps: 80_000, fixed: []testCase{"search wait:2h"},
 		words: searchWords + "other cancel timer wait:10s wait:2m wait:2h"},
-	{tries: "thousands of searches", large: []testCase{
-		"limit:20 search*50", "limit:300 search*300", "limit:1100 search*1100", "search search*300",
-		"limit:2 search search+end*1100", "limit:3 search*3 search+end*300", "limit:5 search*9 search+end*300",
-		"search search search+cancel*300 cancel wait:3s", "search search+timeout*300 cancel wait:3s",
-		"search cancelled*300", "search deadline*300",
-		"by:username search search:new*1100", "by:username search search:new+end:last*1100",
-	}},
+	{tries: "thousands of searches", large: sized(
+		"limit:20 search*50", "limit:300 search*300", "limit:SEARCHES search*SEARCHES", "search search*WAITERS",
+		"limit:2 search search+end*SEARCHES", "limit:3 search*3 search+end*300", "limit:5 search*9 search+end*300",
+		"search search search+cancel*WAITERS cancel wait:3s", "search search+timeout*WAITERS cancel wait:3s",
+		"search cancelled*WAITERS", "search deadline*WAITERS",
+		"by:username search search:new*SEARCHES", "by:username search search:new+end:last*SEARCHES",
+	)},
 	{tries: "races between searches", steps: 300_000,
 		fixed: append([]testCase{
 			"race search+search", "limit:2 race search+search", "search race end+search", "limit:2 search*2 race end+end",
@@ -64,6 +85,8 @@ var parts = []part{
 		fixed: []testCase{
 			"delete race create+search+search", "search race delete+end", "search race limit:2+search", "limit:2 search race limit:1+search+search",
 			"limit:2 search race end+limit:1", "search search race end+limit:2",
+			// The racing searches have read different limits: a lowered one, a raised one, and one of an unused bucket.
+			"limit:3 search limit:1 race search+stale", "search limit:2 race search+stale", "limit:2 wait:1ms limit:1 race search+stale",
 		},
 		words:  searchWords + "limit:1 limit:3 limit:0 delete",
 		racing: "search search search search end end cancel timeout stale limit:1 limit:1 limit:2 limit:3 limit:0 delete create touch"},

@@ -22,7 +22,7 @@ func (s *suite) fail(c testCase, f *gotest.CaseFailure) {
 
 	paragraphs := describeFailure(f)
 	if v := at.ledger.broken; v != nil && f.Asserted {
-		paragraphs, at.events = []string{at.ledger.explain(v)}, v.when.order
+		paragraphs, at.events = []string{s.explain(c, at.ledger, v)}, v.when.order
 		if _, blocked, ok := strings.Cut(f.Text, "\n\n"); ok && (v.rule == ruleCancels || v.rule == ruleSurvives) {
 			paragraphs = append(paragraphs, blocked) // This says where the goroutines that never ended are blocked.
 		}
@@ -48,7 +48,8 @@ func describeFailure(f *gotest.CaseFailure) []string {
 	return paragraphs
 }
 
-func (l *ledger) explain(v *violation) string {
+// explain describes the violation in the ledger of a failed case.
+func (s *suite) explain(c testCase, l *ledger, v *violation) string {
 	lines := []string{v.rule.String(), v.detail}
 	hadRoom := v.rule == ruleGrants || v.rule == ruleWakes
 	switch {
@@ -57,10 +58,34 @@ func (l *ledger) explain(v *violation) string {
 	case hadRoom && l.withheldWhenIdle:
 		lines = append(lines, "That still happened after all searches had ended, so a permit may be lost or miscounted.")
 	}
-	if !l.holdsBack && (hadRoom || v.rule == ruleReturns || v.rule == ruleQueues) {
+
+	mayBeIntended := !l.holdsBack && (hadRoom || v.rule == ruleReturns || v.rule == ruleQueues)
+	if change, changed := l.lastLimitChange(v.when); changed && v.rule <= ruleQueues {
+		lines = append(lines, change.String())
+		// HoldsBack suits a limiter that adopts a new limit slowly, but does not help one that ignores it.
+		mayBeIntended = mayBeIntended && s.passesIfHoldingBack(c)
+	}
+	if mayBeIntended {
 		lines = append(lines, "Only if that is intended, as in an adaptive limiter, set LimiterOptions.HoldsBack. It hides some bugs.")
 	}
 	return strings.Join(lines, "\n")
+}
+
+func (c limitChange) String() string {
+	direction := "lowered"
+	if c.isRaise() {
+		direction = "raised"
+	}
+	return fmt.Sprintf("The limit of %s was %s from %d to %d: %v has read the old limit, and %v the new one.",
+		c.newer.bucketName(), direction, c.older.limit, c.newer.limit, c.older, c.newer)
+}
+
+// passesIfHoldingBack reports whether a failed case would pass with the option HoldsBack.
+func (s *suite) passesIfHoldingBack(c testCase) bool {
+	s.cases.Helper()
+	s.HoldsBack = true
+	defer func() { s.HoldsBack = false }()
+	return s.explore(c, false, maxCaseWork) == nil
 }
 
 // timeline describes the given number of events, from the first on.

@@ -198,9 +198,13 @@ func hasLostQueue(c *call, bucket []*call) bool {
 
 // withheld records that a free permit was withheld from c.
 func (l *ledger) withheld(when stamp, c *call, broken rule, what string) {
-	if l.idle.before(c.began) {
+	// The permits that a raised limit has added cannot have been lost if they were never granted.
+	wasFull := l.mostHeld[c.bucket] >= c.limit
+	change, changed := l.lastLimitChange(when)
+	lacksRaise := changed && change.isRaise() && change.newer.bucket == c.bucket && !wasFull
+	if l.idle.before(c.began) && !lacksRaise {
 		broken, l.withheldWhenIdle = ruleReturns, true
-		l.lostPermit = l.lostPermit || l.mostHeld[c.bucket] >= c.limit
+		l.lostPermit = l.lostPermit || wasFull
 	}
 	l.fail(when, broken, "%v %s although %s had room", c, what, c.bucketName())
 }

@@ -55,6 +55,7 @@ type suite struct {
 	schedules, steps int
 	untimed          bool // untimed is true if the denials and waits of a schedule could not be judged.
 	shortened        int  // shortened counts the pauses that took too many steps, and ended early.
+	shortestSeries   int  // shortestSeries is the fewest repetitions after which a moment has ended early, or 0.
 	warnings         []string
 }
 
@@ -215,9 +216,14 @@ func (s *suite) summary() string {
 	if gotest.Setting("-race") == "" {
 		gaps = "data races (to detect them, run go test with -race), " + gaps
 	}
+	sizes := "Sizes: up to " + Sizes()
+	if s.shortestSeries > 0 {
+		sizes += fmt.Sprintf(", but in some cases only %d, because the plugin takes many steps", s.shortestSeries)
+	}
 	lines := []string{
 		fmt.Sprintf("no failure found in %d cases and %d schedules (goroutine interleavings), with seed %d.", len(s.tried), s.schedules, s.Seed),
 		"Tried: " + strings.Join(tried, ", ") + ".",
+		sizes + ". If your queue or cache is larger, make it smaller for this test.",
 		"Not checked: " + gaps + ".",
 	}
 	if s.HoldsBack {

@@ -87,11 +87,13 @@ var bugs = []struct {
 }{
 	{1, queueing, "checks and then acts", "race search+search", `holds 2 under a limit of 1(?s:.*)preempted before .*\(in Acquire\)`},
 	{1, besideATicker(sweeping), "uses a removed count", "search end race search+slow_timer", "holds 2 under a limit of 1"},
+	{1, resizing, "resizes without a lock", "limit:3 search limit:1 race search+stale", "was lowered from 3 to 1(?s:.*)in this order of steps"},
 	{2, queueing, "keeps a cancelled permit", "limit:2 search abort", "had room"},
 	{2, polling, "keeps the permit of a waiter", "limit:1", "waited for over 1s although group g had room"},
 	{2, queueing, "keeps a cancelled permit", "search abort", "so a permit is lost"},
 	{2, adapting, "never grows", "limit:5", "grants only 1 of 5 permits"},
 	{3, queueing, "denies the second search", "limit:2", "search 2 was denied although group g had room(?s:.*)HoldsBack"},
+	{3, resizing, "ignores a raised limit", "search end limit:2", "was raised from 1 to 2"},
 	{4, queueing, "never wakes", "search search end", "search 2 was denied although group g had room"},
 	{4, adapting, "never wakes", "search search end", "search 2 was not woken"},
 	{4, besideATicker(adapting), "checks and then waits", "search race end+search", "search 2 was not woken"},
@@ -195,6 +197,31 @@ func TestSuiteFindsEachBugAndReplaysIt(t *testing.T) {
 	}
 }
 
+// A racing case meets this bug first.
+func TestSequentialBugIsReportedWithoutARace(t *testing.T) {
+	failure := runSuite(t, resizing, "ignores a raised limit").failure
+	assert.Regexp(t, `^broken rule 3: .*\n.*\nThe limit of group g was raised from 1 to 2: search 1 has read the old limit`, failure)
+	assert.Contains(t, failure, "WLMSIM_CASE='search limit:2'")
+	assert.NotContains(t, failure, "order of steps")
+	assert.NotContains(t, failure, "HoldsBack")
+}
+
+func TestHoldsBackIsSuggestedForALimitThatIsAdoptedSlowly(t *testing.T) {
+	withoutOption := func(bug string) (plugin, simtest.LimiterOptions) {
+		p, _ := adapting(bug)
+		return p, simtest.LimiterOptions{}
+	}
+	assert.Regexp(t, `raised from 1 to 3.*\n.*HoldsBack`, runCase(t, "search limit:3 search wait:3s", withoutOption, "").failure)
+	assert.Empty(t, runCase(t, "search limit:3 search wait:3s", adapting, "").failure)
+}
+
+func TestPassNamesTheSizesThatHideABug(t *testing.T) {
+	r := runSuite(t, longQueue(1000), "keeps a place")
+	require.Empty(t, r.failure)
+	assert.Contains(t, r.log, "\nSizes: up to "+limitersuite.Sizes()+". If your queue or cache is larger, make it smaller")
+	assert.Regexp(t, "^broken rule 5: ", runSuite(t, longQueue(300), "keeps a place").failure)
+}
+
 func TestSuitePassesSoundLimiters(t *testing.T) {
 	for _, row := range []struct {
 		name   string
@@ -211,7 +238,10 @@ func TestSuitePassesSoundLimiters(t *testing.T) {
 			r := runSuite(t, row.design, "")
 			require.Empty(t, r.failure)
 			assert.Regexp(t, `^no failure found in \d+ cases and \d+ schedules`, r.log)
-			assert.LessOrEqual(t, strings.Count(r.log, "\n"), 4, r.log)
+			assert.LessOrEqual(t, strings.Count(r.log, "\n"), 5, r.log)
+			if row.name == "limiter that counts ticks" {
+				assert.Regexp(t, `in a row, but in some cases only \d+,`, r.log)
+			}
 			if row.name != "janitor beside a ticker" { // Only some of its cases get every tick.
 				assert.Equal(t, strings.Contains(row.name, "ticks"), strings.Contains(r.log, "the longest searches"), r.log)
 			}
@@ -334,6 +364,14 @@ func TestMissingTestMainIsExplained(t *testing.T) {
 	}
 	p, o := queueing("")
 	assert.Contains(t, record(t, p, o).failure, "func TestMain(m *testing.M) { interleave.Main(m) }")
+}
+
+func TestManualHasTheSizes(t *testing.T) {
+	for _, page := range []string{"go-races.md", "reference/go-tests.md"} {
+		text, err := os.ReadFile("../../../../docs/" + page)
+		require.NoError(t, err)
+		assert.Contains(t, string(text), limitersuite.Sizes(), page)
+	}
 }
 
 func TestGuideHasTheContract(t *testing.T) {
