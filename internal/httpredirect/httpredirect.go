@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+
+	"github.com/wlmsim/wlmsim/internal/urlsecret"
 )
 
 // maxRedirects is the limit of net/http's default policy. This package replaces that policy, so it must enforce the
@@ -25,7 +27,8 @@ func (e *Error) Error() string {
 }
 
 // Do is like client.Do, but returns an [*Error] for a redirect that would expose credentials, and for the tenth
-// redirect. If the client has a policy of its own, that policy decides about the other redirects.
+// redirect. If the client has a policy of its own, that policy decides about the other redirects. No error has
+// the login or the query's values of a URL.
 func Do(client *http.Client, request *http.Request) (*http.Response, error) {
 	guarded := *client
 	guarded.CheckRedirect = func(next *http.Request, via []*http.Request) error {
@@ -42,6 +45,13 @@ func Do(client *http.Client, request *http.Request) (*http.Response, error) {
 		// Return the error without the url.Error that wraps it. That wrapper quotes the Location header, including
 		// any password there.
 		return nil, refused
+	}
+	if failed, ok := errors.AsType[*url.Error](err); ok {
+		// Package http hides only the password of the URL. Its cause can quote an invalid Location header whole.
+		failed.URL = urlsecret.MaskWhole(failed.URL)
+		if masked := urlsecret.Mask(failed.Err.Error()); masked != failed.Err.Error() {
+			failed.Err = errors.New(masked)
+		}
 	}
 	return response, err
 }

@@ -8,13 +8,14 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/wlmsim/wlmsim/internal/shellsyntax"
+	"github.com/wlmsim/wlmsim/internal/urlsecret"
 	"github.com/wlmsim/wlmsim/sim/internal/live/control"
 )
 
 // targetOf returns the flags that a suggested ctl command needs to reach the same cluster as the running command.
 // They include flags that came from environment variables, since the user may paste the suggestion into another
-// terminal. They never include a password. If the user has typed a password, a placeholder shows where to type it
-// again.
+// terminal. They never include a password. Nor do they include the user of an address, which may be a token. If the
+// user has typed either, a placeholder shows where to type it again.
 func (f *ctlFlags) targetOf(flags *pflag.FlagSet) control.Target {
 	address := ""
 	if flags.Changed("control") {
@@ -28,7 +29,7 @@ func (f *ctlFlags) targetAt(address string, flags *pflag.FlagSet) control.Target
 	var words []string
 	_, userInAddress := cutLogin(f.address)
 	if address != "" {
-		words = append(words, "--control", maskURLs(address))
+		words = append(words, "--control", urlsecret.MaskWhole(address))
 	}
 	if f.secure != "" {
 		words = append(words, "--secure", f.secure)
@@ -41,7 +42,7 @@ func (f *ctlFlags) targetAt(address string, flags *pflag.FlagSet) control.Target
 	if logsInWithFlags && flags.Changed("user") {
 		words = append(words, "--user", f.user)
 	} else if !logsInWithFlags && userInAddress != "" {
-		words = append(words, "--user", userInAddress)
+		words = append(words, "--user", "YOUR_USER")
 	}
 	if f.hasTypedPassword(flags) {
 		words = append(words, "--password", "YOUR_PASSWORD")
@@ -68,6 +69,9 @@ func cutLogin(address string) (withoutLogin, user string) {
 		return address, ""
 	}
 	login, withoutLogin := address[:at], address[at+1:]
+	if _, query, _ := strings.Cut(login, "?"); strings.Contains(query, "=") {
+		return urlsecret.Masked, "" // The "@" may be part of a parameter's value, so the rest may be secret too.
+	}
 	for _, scheme := range []string{"http://", "https://"} {
 		if strings.HasPrefix(strings.ToLower(login), scheme) {
 			login, withoutLogin = login[len(scheme):], scheme+withoutLogin

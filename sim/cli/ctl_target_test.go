@@ -163,8 +163,8 @@ func TestCtlSuggestsItsFlagsButNeverAPassword(t *testing.T) {
 		{"WLMSIM_CONTROL=ADDRESS", "", "--control ADDRESS"},
 		{"", "--control ADDRESS --user al --password hush", "--control ADDRESS --user al --password YOUR_PASSWORD"},
 		{"WLMSIM_PASSWORD=hush", "--control ADDRESS", "--control ADDRESS"},
-		{"", "--control http://al:hush@ADDRESS", "--control http://ADDRESS --user al --password YOUR_PASSWORD"},
-		{"", "--control al%20b:hush@hush@ADDRESS", "--control ADDRESS --user " + result.Quoted("al b") + " --password YOUR_PASSWORD"},
+		{"", "--control http://al:hush@ADDRESS", "--control http://ADDRESS --user YOUR_USER --password YOUR_PASSWORD"},
+		{"", "--control al%20b:hush@hush@ADDRESS", "--control ADDRESS --user YOUR_USER --password YOUR_PASSWORD"},
 		{"", "--control ADDRESS --user al", "--control ADDRESS"},
 	} {
 		t.Run(row.variable+" "+row.flags, func(t *testing.T) {
@@ -201,7 +201,7 @@ func TestCtlSuggestsWhereToTypeThePasswordAgain(t *testing.T) {
 		code, out, errs := command(strings.Fields("ctl pause m2 --control " + login)...)
 		require.Zero(t, code, errs)
 		require.NotContains(t, out+errs, "hush")
-		follow(t, strings.Replace(out, "YOUR_PASSWORD", "hush", 1))
+		follow(t, strings.NewReplacer("YOUR_USER", "al", "YOUR_PASSWORD", "hush").Replace(out))
 		require.Empty(t, controller.Status(t.Context()).Faults)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/urlsecret"
 )
 
 // noteRepeatedFlags prints a note for each single-valued flag that was given several different values, as in
@@ -69,8 +70,8 @@ func singleValues(flags *pflag.FlagSet, args []string) map[string][]string {
 	return given
 }
 
-// mayBeSecret reports whether a flag's value could be a password, a key, or a login with a password.
+// mayBeSecret reports whether a flag's value could be a password, a key, a login, or a URL with a query.
 func mayBeSecret(flag, value string) bool {
 	isLogin := strings.Contains(value, "@") || (strings.HasSuffix(flag, "user") && strings.Contains(value, ":"))
-	return isLogin || strings.HasSuffix(flag, "password") || strings.HasSuffix(flag, "key")
+	return isLogin || urlsecret.Mask(value) != value || strings.HasSuffix(flag, "password") || strings.HasSuffix(flag, "key")
 }

@@ -19,6 +19,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/internal/httpredirect"
 	"github.com/wlmsim/wlmsim/internal/neterr"
+	"github.com/wlmsim/wlmsim/internal/urlsecret"
 )
 
 // Login has the address of a cluster and the credentials with which to read from it.
@@ -40,7 +41,9 @@ type Login struct {
 // client reads from one node of a cluster. It sends GET requests only, and is not safe for concurrent use.
 type client struct {
 	http.Client
+	// Login has the URL for messages, whose secrets are masked. base is the URL for requests.
 	Login
+	base string
 	// responded is true once the node has sent any HTTP response. After that, an error message no longer
 	// suggests https:// in place of http://.
 	responded bool
@@ -75,9 +78,10 @@ func newClient(l Login) (*client, error) {
 		l.User = at.User.Username()
 		l.Password, _ = at.User.Password()
 	}
-	// Error messages quote the URL, so the password must not stay in it.
+	// Errors quote the URL, and an imported file can store them as warnings, so no secret may stay in it.
 	at.User = nil
-	l.URL = strings.TrimSuffix(at.String(), "/")
+	base := strings.TrimSuffix(at.String(), "/")
+	l.URL = urlsecret.MaskWhole(base)
 	config, err := l.tlsConfig()
 	if err != nil {
 		return nil, err
@@ -87,6 +91,7 @@ func newClient(l Login) (*client, error) {
 	}
 	return &client{
 		Login:  l,
+		base:   base,
 		worked: map[route]bool{},
 		Client: http.Client{Transport: l.Transport},
 	}, nil
@@ -157,7 +162,7 @@ func (e *statusError) Error() string {
 	case len(e.body) == 0:
 		return text
 	}
-	return fmt.Sprintf("%s: %.200q", text, e.body)
+	return fmt.Sprintf("%s: %.200q", text, urlsecret.Mask(string(e.body))) // The body may repeat the URL.
 }
 
 func (e *statusError) denied() bool {
@@ -216,7 +221,7 @@ func (c *client) getOnce(ctx context.Context, r route, decoded any) error {
 }
 
 func (c *client) getWithin(ctx context.Context, timeout time.Duration, r route, decoded any) error {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, c.URL+r.path, nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, c.base+r.path, nil)
 	if err != nil {
 		return err
 	}
