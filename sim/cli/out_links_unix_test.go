@@ -22,6 +22,9 @@ func TestOutKeepsLinksAndModes(t *testing.T) {
 			writeFiles(t, dir, map[string]string{
 				"a.yaml": scenario + "\nload: {web: {trace: t.csv}}\n", "t.csv": "time,duration\n2026-01-05T09:00:00Z," + duration + "\n",
 			})
+			for _, source := range []string{"a.yaml", "t.csv"} {
+				require.NoError(t, os.Chmod(filepath.Join(dir, source), 0o666))
+			}
 			return runIn(t, dir, nil, "run", "a.yaml", "--twice", "--out", "out").code
 		}
 		require.Zero(t, run("expect: [load.web.served == 1]", "10ms"))
@@ -53,6 +56,26 @@ func TestOutKeepsLinksAndModes(t *testing.T) {
 			require.Equal(t, linked, !isRegular(path), name)
 			text, _ := os.ReadFile(path)
 			require.NotEqual(t, old[name], text, name)
+		}
+	}
+}
+
+func TestOutIsAsPrivateAsItsSources(t *testing.T) {
+	testenv.Slow(t)
+	dir := t.TempDir()
+	writeFiles(t, dir, map[string]string{
+		"a.yaml": "expect: [load.web.served == 1]\nload: {web: {trace: t.csv}}\n", "t.csv": "time,duration\n2026-01-05T09:00:00Z,10ms\n",
+	})
+	derived := []string{"index.html", "a.3.10.0/result.json", "a.3.10.0/history.jsonl", "a.3.10.0/history-2.jsonl"}
+
+	// The second run replaces a copy of the scenario that was readable.
+	for _, row := range []struct{ source, copied string }{{"t.csv", "a.3.10.0/t.csv"}, {"a.yaml", "a.3.10.0/scenario.yaml"}} {
+		require.NoError(t, os.Chmod(filepath.Join(dir, row.source), 0o600))
+		require.Zero(t, runIn(t, dir, nil, "run", "a.yaml", "--twice", "--out", "out").code)
+		for _, name := range append(derived, row.copied) {
+			info, err := os.Stat(filepath.Join(dir, "out", name))
+			require.NoError(t, err)
+			require.Equal(t, fs.FileMode(0o600), info.Mode(), name)
 		}
 	}
 }

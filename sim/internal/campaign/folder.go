@@ -37,7 +37,9 @@ func Folder(out string, r *result.Result) string {
 // It removes the histories and the [NoiseFile] of an earlier run. A directory that [Folder] has named is also added
 // to a list in its parent, by which wlmsim later tells the copy of the scenario from a user's own file.
 func Keep(folder string, r *result.Result, f *scenario.File) error {
-	historyFile := outfile.At(filepath.Join(folder, HistoryFile)) // Find its permissions before it is removed.
+	inputs := InputsOf(r.File, f)
+	// Find the history's permissions before it is removed.
+	historyFile := outfile.At(filepath.Join(folder, HistoryFile)).NoWiderThan(inputs...)
 	stale := []string{NoiseFile, SecondHistoryFile}
 	// A result that has a hash but no events comes from a stopped worker, which has saved the history itself.
 	if r.History != nil || r.TraceHash == "" {
@@ -50,7 +52,7 @@ func Keep(folder string, r *result.Result, f *scenario.File) error {
 
 	// Try to save the result, the scenario and each trace file even if one of them fails. The history is saved only
 	// if all of them succeed.
-	resultErr := KeepResult(folder, r)
+	resultErr := KeepResult(folder, r, inputs...)
 	scenarioErr := keepScenario(folder, r, f)
 	err := errors.Join(resultErr, scenarioErr)
 	for i := range f.Load {
@@ -63,6 +65,20 @@ func Keep(folder string, r *result.Result, f *scenario.File) error {
 		return err
 	}
 	return keepHistory(historyFile, r)
+}
+
+// InputsOf returns the path of the scenario file f, and the paths of its traces.
+func InputsOf(path string, f *scenario.File) []string {
+	paths := []string{path}
+	for i := range f.Load {
+		switch name := filepath.FromSlash(f.Load[i].Trace); {
+		case filepath.IsAbs(name):
+			paths = append(paths, name)
+		case name != "":
+			paths = append(paths, filepath.Join(filepath.Dir(path), name))
+		}
+	}
+	return paths
 }
 
 // maxStoppedEvents is how many events are saved of a run that was interrupted or timed out. Such a run should end
@@ -79,8 +95,9 @@ func keepHistory(to outfile.Destination, r *result.Result) error {
 	return to.Fill(func(w io.Writer) error { return r.History.Write(w, header) })
 }
 
-// KeepResult saves only the result of a run, as after a change of its verdict.
-func KeepResult(folder string, r *result.Result) error {
+// KeepResult saves only the result of a run, as after a change of its verdict. The file keeps its permissions, or
+// gets none wider than those of the given inputs.
+func KeepResult(folder string, r *result.Result, inputs ...string) error {
 	if err := os.MkdirAll(folder, 0o777); err != nil {
 		return err
 	}
@@ -88,22 +105,22 @@ func KeepResult(folder string, r *result.Result) error {
 	if err := report.JSON(&text, []*result.Result{r}); err != nil {
 		return err
 	}
-	if err := outfile.ReplaceOrRemove(filepath.Join(folder, ResultFile), text.Bytes()); err != nil {
+	if err := outfile.ReplaceOrRemove(filepath.Join(folder, ResultFile), text.Bytes(), inputs...); err != nil {
 		return err
 	}
-	return removeIfPresent(filepath.Join(folder, outdatedFile))
+	return errors.Join(Outdated.remove(folder), Gone.remove(folder))
 }
 
 func keepScenario(folder string, r *result.Result, f *scenario.File) error {
 	path := filepath.Join(folder, ScenarioFile)
 	if filepath.Base(folder) != Folder("", r) {
-		return copyFile(f.Open, r.File, outfile.At(path))
+		return copyFile(f.Open, r.File, outfile.At(path).NoWiderThan(r.File))
 	}
 	text, err := readFile(f.Open, r.File)
 	if err != nil {
 		return err
 	}
-	return outfile.Copy(path).Write(text)
+	return outfile.Copy(path).Write(text, r.File)
 }
 
 func keepTrace(f *scenario.File, from, to string) error {
@@ -114,7 +131,7 @@ func keepTrace(f *scenario.File, from, to string) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o777); err != nil {
 		return err
 	}
-	return outfile.Trace(to).Write(text)
+	return outfile.Trace(to).Write(text, from)
 }
 
 func copyFile(open func(string) (io.ReadCloser, error), from string, to outfile.Destination) error {

@@ -10,9 +10,18 @@ import (
 	"strings"
 )
 
-// outdatedFile marks the result in a run's folder as outdated. It holds the digest of that result, so that it does not
-// apply to a newer one that a user copies over it, as when collecting the output of shards.
-const outdatedFile = ".wlmsim-outdated"
+// Mark is a file in a run's folder by which a later command says something about the result there. It holds the digest
+// of that result, so that it does not apply to a newer one that a user copies over it, as when collecting the output
+// of shards. [KeepResult] removes all marks.
+type Mark string
+
+const (
+	// Outdated says that a later command has superseded the result.
+	Outdated Mark = ".wlmsim-outdated"
+	// Gone says that a later command has found the result's scenario deleted. That alone does not outdate the result,
+	// since a script may generate a file for one run, and delete it afterwards.
+	Gone Mark = ".wlmsim-gone"
+)
 
 // Folders returns the runs' folders that hold a result, in a directory of --out. If --set lists several values, the
 // runs of each combination are one level deeper, in a directory that is named after its assignments. Those are
@@ -33,9 +42,9 @@ func Folders(out string) (plain, compared []string, err error) {
 	return plain, compared, err
 }
 
-// MarkOutdated records that a later command has superseded the result in a run's folder, if there is one. The files
-// stay, since they may hold the last copy of a scenario. [KeepResult] removes the mark.
-func MarkOutdated(folder string) error {
+// PutOn marks the result in a run's folder, if there is one. The files stay, since they may hold the last copy of a
+// scenario.
+func (m Mark) PutOn(folder string) error {
 	digest, err := resultDigest(folder)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -43,12 +52,12 @@ func MarkOutdated(folder string) error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(folder, outdatedFile), []byte(digest), 0o666)
+	return os.WriteFile(filepath.Join(folder, string(m)), []byte(digest), 0o666)
 }
 
-// IsOutdated reports whether [MarkOutdated] has marked the result that is now in a run's folder.
-func IsOutdated(folder string) bool {
-	marked, err := os.ReadFile(filepath.Join(folder, outdatedFile))
+// IsOn reports whether the result that is now in a run's folder has the mark.
+func (m Mark) IsOn(folder string) bool {
+	marked, err := os.ReadFile(filepath.Join(folder, string(m)))
 	if err != nil {
 		return false
 	}
@@ -66,8 +75,8 @@ func resultDigest(folder string) (string, error) {
 	return fmt.Sprintf("%x", sha256.Sum256([]byte(strings.ReplaceAll(string(text), "\r\n", "\n")))), err
 }
 
-func removeIfPresent(path string) error {
-	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
+func (m Mark) remove(folder string) error {
+	if err := os.Remove(filepath.Join(folder, string(m))); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil

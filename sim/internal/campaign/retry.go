@@ -105,6 +105,6 @@ func (c *campaign) again(ctx context.Context, b batch, out string, end *ending) 
 	noiseFile := outfile.At(filepath.Join(folder, NoiseFile)) // Keep removes the earlier one.
 	keepErr := Keep(folder, r, b.File)
 	// The worker's standard error is the only evidence of a crash, so it is saved even if Keep failed.
-	noiseErr := noiseFile.Write([]byte(noise))
+	noiseErr := noiseFile.NoWiderThan(InputsOf(r.File, b.File)...).Write([]byte(noise))
 	return r, errors.Join(keepErr, noiseErr)
 }

@@ -77,7 +77,7 @@ func (c *campaign) twice(ctx context.Context, b batch) (*result.Result, error) {
 
 	if b.Out != "" && runs[1].TraceHash != "" {
 		open := func(path string) (io.ReadCloser, error) { return os.Open(path) }
-		err = copyFile(open, histories[1], secondHistory)
+		err = copyFile(open, histories[1], secondHistory.NoWiderThan(InputsOf(r.File, b.File)...))
 	}
 	// The first run has saved its own result, which must not keep a better verdict than the two runs have together.
 	if b.Out != "" && r.Verdict != savedVerdict {

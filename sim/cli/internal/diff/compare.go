@@ -59,6 +59,11 @@ func Folders(w io.Writer, a, b string) (equal bool, err error) {
 		return false, nothingInCommon(a, b, first, second)
 	}
 	alone := len(first) + len(second) - 2*len(pairs)
+	pairs, deleted := withoutDeleted(w, pairs)
+	if len(pairs) == 0 {
+		return false, nothingInCommon(a, b, nil, nil)
+	}
+	alone += deleted
 	pairs, stoppedErr := withoutStopped(pairs)
 	if len(pairs) == 0 {
 		return false, stoppedErr
@@ -97,6 +102,36 @@ func nothingInCommon(a, b string, first, second []storedResult) error {
 	return fmt.Errorf("%s and %s have no scenario in common", a, b)
 }
 
+// withoutDeleted leaves out the pairs of deleted scenarios, and says so on w. It returns how many those are.
+func withoutDeleted(w io.Writer, pairs []pair) (kept []pair, deleted int) {
+	var files []string
+	for _, p := range pairs {
+		if p.isDeleted() {
+			files = append(files, p.a.File)
+		} else {
+			kept = append(kept, p)
+		}
+	}
+	if files != nil {
+		safetext.Printf(w, "left out %s of deleted scenarios, such as %s: a later command in one directory found that the file was gone",
+			english.Count(len(files), "result"), files[0])
+		fmt.Fprintln(w)
+	}
+	return kept, len(files)
+}
+
+// isDeleted reports whether the pair's scenario was deleted between the commands that wrote the two folders. If both
+// results have the mark [campaign.Gone], the scenario may have been generated for its runs instead.
+func (p *pair) isDeleted() bool {
+	inA, inB := campaign.Gone.IsOn(p.a.folder), campaign.Gone.IsOn(p.b.folder)
+	if inA && !inB {
+		// Either the file has returned since, or the folders are given in the wrong order.
+		_, err := os.Lstat(p.a.File)
+		return err != nil
+	}
+	return inB && !inA
+}
+
 // withoutStopped returns the pairs in which both runs have finished, and an error that names the runs that a
 // timeout or a signal has stopped. A stopped run cannot be compared, because its counts depend on the speed of its
 // machine.
@@ -130,7 +165,7 @@ func read(w io.Writer, folder string) ([]storedResult, error) {
 	}
 	var dirs, outdated []string
 	for _, dir := range slices.Concat(plain, compared) {
-		if campaign.IsOutdated(dir) {
+		if campaign.Outdated.IsOn(dir) {
 			outdated = append(outdated, dir)
 		} else {
 			dirs = append(dirs, dir)

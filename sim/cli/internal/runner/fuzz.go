@@ -311,3 +311,11 @@ func writeFuzzSummary(w io.Writer, width int, results []*result.Result) error {
 	_, err := fmt.Fprintln(w, strings.Join(columns.Lines(rows, cmp.Or(width, summaryWidth)), "\n"))
 	return err
 }
+
+// writeFileWithDirs writes a file, after creating any missing parent directories.
+func writeFileWithDirs(path string, text []byte) error {
+	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
+		return err
+	}
+	return os.WriteFile(path, text, 0o666)
+}

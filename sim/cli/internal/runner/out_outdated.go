@@ -18,23 +18,24 @@ import (
 )
 
 // Several commands can share a directory of --out, so a result that this command does not replace normally stays
-// valid. This file marks the two kinds of results that do not, so that `wlmsim diff` takes them as missing.
+// valid. This file marks the results that may not, so that `wlmsim diff` can take them as missing.
 
-// Search says which scenario files a command has found by searching directories. Only such a command can know that
-// a file is gone. A file that is run by name may have been generated for that run, and deleted after it.
+// Search says which scenario files a command has found by searching directories. If such a file is gone, its result
+// is outdated. A file that is run by name may have been generated for that run; see [campaign.Gone].
 type Search struct {
 	Dirs  []string        // the directories among the command's arguments
 	Found map[string]bool // the paths of the files that were found there, and that no argument names
 }
 
-// foundFile is a file in the folder of a run whose scenario a [Search] has found. It holds a [source] as JSON.
+// foundFile is a file in the folder of a run that says where its scenario was found. It holds a [source] as JSON.
 const foundFile = ".wlmsim-found"
 
 // source is the path of a scenario file. Neither spelling suffices alone, because a later command may have another
 // working directory, and the directory of --out may have been moved.
 type source struct {
-	Given   string `json:"given"`    // as in the result
-	FromOut string `json:"from_out"` // relative to --out, or "" if that is unknown
+	Given   string `json:"given"`           // as in the result
+	FromOut string `json:"from_out"`        // relative to --out, or "" if that is unknown
+	Named   bool   `json:"named,omitempty"` // true if an argument named the file, and false if a [Search] found it
 }
 
 // markOutdated marks the earlier results that this command supersedes: those of scenarios in its directories that
@@ -49,16 +50,13 @@ func (r *Runner) markOutdated(tasks []campaign.Task) error {
 	}
 	for _, t := range tasks {
 		for _, folder := range foldersOf(t) {
-			_ = campaign.MarkOutdated(folder) // If the folder is not writable, saving the run reports that.
+			_ = campaign.Outdated.PutOn(folder) // If the folder is not writable, saving the run reports that.
 		}
 	}
 	return nil
 }
 
 func (r *Runner) markChanged() error {
-	if len(r.Search.Dirs) == 0 {
-		return nil
-	}
 	plain, compared, err := campaign.Folders(r.Out)
 	if err != nil {
 		return err
@@ -66,14 +64,22 @@ func (r *Runner) markChanged() error {
 
 	var changed []string
 	for _, folder := range slices.Concat(plain, compared) {
-		s, wasFound := sourceOf(folder)
-		if !wasFound || (!r.isGone(s) && !r.wasEdited(folder, s)) || campaign.IsOutdated(folder) {
+		s, known := sourceOf(folder)
+		if !known {
 			continue
 		}
-		if err := campaign.MarkOutdated(folder); err != nil {
+		isGone := r.isGone(s)
+		isOutdated := !s.Named && ((isGone && r.hasSearched(s)) || r.wasEdited(folder, s))
+		switch {
+		case isOutdated && !campaign.Outdated.IsOn(folder):
+			err = campaign.Outdated.PutOn(folder)
+			changed = append(changed, s.Given)
+		case isGone && !campaign.Gone.IsOn(folder):
+			err = campaign.Gone.PutOn(folder)
+		}
+		if err != nil {
 			return err
 		}
-		changed = append(changed, s.Given)
 	}
 	if len(changed) > 0 {
 		safetext.Printf(r.Stderr, "note: %s has %s of scenarios that are gone or were edited, such as %s; wlmsim diff now takes those as missing",
@@ -82,49 +88,59 @@ func (r *Runner) markChanged() error {
 	return nil
 }
 
-// isGone reports whether a scenario file was under a directory that this command has searched, and exists no more.
-func (r *Runner) isGone(s source) bool {
+// pathsOf returns the paths at which a scenario file may be.
+func (r *Runner) pathsOf(s source) []string {
 	paths := []string{filepath.FromSlash(s.Given)}
 	if s.FromOut != "" {
 		paths = append(paths, filepath.Join(r.Out, filepath.FromSlash(s.FromOut)))
 	}
-	wasSearched := false
-	for _, path := range paths {
-		if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
-			return false
-		}
-		contains := func(dir string) bool { return filepath.IsLocal(relativePath(dir, path)) }
-		wasSearched = wasSearched || slices.ContainsFunc(r.Search.Dirs, contains)
-	}
-	return wasSearched
+	return paths
+}
+
+// isGone reports whether a scenario file exists no more.
+func (r *Runner) isGone(s source) bool {
+	return !slices.ContainsFunc(r.pathsOf(s), func(path string) bool {
+		_, err := os.Lstat(path)
+		return !errors.Is(err, fs.ErrNotExist)
+	})
+}
+
+// hasSearched reports whether a scenario file was under a directory that this command has searched.
+func (r *Runner) hasSearched(s source) bool {
+	return slices.ContainsFunc(r.pathsOf(s), func(path string) bool {
+		return slices.ContainsFunc(r.Search.Dirs, func(dir string) bool { return filepath.IsLocal(relativePath(dir, path)) })
+	})
 }
 
 // wasEdited reports whether this command's search has found another version of the scenario of the run in a folder.
 func (r *Runner) wasEdited(folder string, s source) bool {
-	snapshot := r.Snapshots[s.Given]
-	if snapshot == nil || !r.Search.Found[s.Given] {
+	if !r.Search.Found[s.Given] {
 		return false
 	}
 	stored, ok := resultIn(folder)
-	return ok && stored.Digest != "" && stored.Digest != snapshot.Digest()
+	return ok && r.hasOtherVersion(stored)
 }
 
-// sourceOf returns the scenario file of the run in a folder, if a search has found that file. Releases up to 0.20.0
-// did not record that, so all their files count as found.
-func sourceOf(folder string) (s source, wasFound bool) {
+// hasOtherVersion reports whether this command has read another version of the scenario of a stored result.
+func (r *Runner) hasOtherVersion(stored *result.Result) bool {
+	snapshot := r.Snapshots[stored.File]
+	return snapshot != nil && stored.Digest != "" && stored.Digest != snapshot.Digest()
+}
+
+// sourceOf returns the scenario file of the run in a folder. Releases up to 0.20.0 wrote no [foundFile], so all
+// their files count as found by a search. Release 0.21.0 wrote none for a named file.
+func sourceOf(folder string) (s source, known bool) {
 	if text, err := os.ReadFile(filepath.Join(folder, foundFile)); err == nil {
 		err = json.Unmarshal(text, &s)
 		return s, err == nil
-	}
-	if outfile.Copy(filepath.Join(folder, campaign.ScenarioFile)).IsInSpareList() {
-		return source{}, false
 	}
 
 	stored, ok := resultIn(folder)
 	if !ok {
 		return source{}, false
 	}
-	return source{Given: stored.File}, true
+	named := outfile.Copy(filepath.Join(folder, campaign.ScenarioFile)).IsInSpareList()
+	return source{Given: stored.File, Named: named}, true
 }
 
 // resultIn returns the result in a run's folder, or false if it cannot be read.
@@ -141,7 +157,7 @@ func resultIn(folder string) (*result.Result, bool) {
 	return results[0], true
 }
 
-// recordSources writes the [foundFile] of each result whose scenario a search has found, and removes that of the others.
+// recordSources writes the [foundFile] of each result.
 // It ignores errors: if a folder is not writable, saving its run has reported that.
 func (r *Runner) recordSources(results []*result.Result) {
 	if r.Out == "" || r.Worker {
@@ -149,11 +165,9 @@ func (r *Runner) recordSources(results []*result.Result) {
 	}
 	for _, one := range results {
 		path := filepath.Join(campaign.Folder(folderFor(r.Out, one.Compared), one), foundFile)
-		if !r.Search.Found[one.File] {
-			_ = os.Remove(path)
-			continue
-		}
-		text, _ := json.Marshal(source{one.File, filepath.ToSlash(relativePath(r.Out, one.File))})
+		text, _ := json.Marshal(source{
+			Given: one.File, FromOut: filepath.ToSlash(relativePath(r.Out, one.File)), Named: !r.Search.Found[one.File],
+		})
 		_ = outfile.At(path).Write(text)
 	}
 }

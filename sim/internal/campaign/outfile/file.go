@@ -51,15 +51,15 @@ func listedBeside(path string) File {
 }
 
 // Write lists the file, and then creates or replaces it. A search that runs meanwhile, such as that of another
-// shard, sees either the old text or the new, and both are listed.
-func (f File) Write(text []byte) error {
+// shard, sees either the old text or the new, and both are listed. See [Destination.NoWiderThan] for the sources.
+func (f File) Write(text []byte, sources ...string) error {
 	// A run does not fail for want of the list. At worst, a later search takes the file for the user's, and runs it.
 	if f.addToList(f.list, text) == nil && f.mark != "" {
 		_ = f.addToList(f.spareList(), text)
 		_ = os.WriteFile(f.mark, []byte(f.folderName()), 0o666)
 	}
 
-	return At(f.path).Write(text)
+	return At(f.path).NoWiderThan(sources...).Write(text)
 }
 
 func (f File) addToList(path string, text []byte) error {

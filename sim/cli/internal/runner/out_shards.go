@@ -1,0 +1,68 @@
+package runner
+
+import (
+	"io"
+	"slices"
+
+	"github.com/wlmsim/wlmsim/internal/english"
+	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/campaign"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// writePage writes the HTML report of this command's results. Shards can share one directory of --out, and so one
+// page. The page of a shard therefore also has the runs of other commands there that have not passed.
+func (r *Runner) writePage(tasks []campaign.Task, own []*result.Result) error {
+	var inputs []string
+	for _, t := range tasks {
+		inputs = append(inputs, campaign.InputsOf(t.Path, t.File)...)
+	}
+	if !r.Partial {
+		return WritePage(r.Stderr, r.Out, own, inputs...)
+	}
+	seen := map[string]bool{}
+	for _, one := range own {
+		seen[campaign.Folder(folderFor(r.Out, one.Compared), one)] = true
+	}
+
+	others := r.newProblems(seen)
+	for notes := r.Stderr; ; notes = io.Discard {
+		if err := WritePage(notes, r.Out, slices.Concat(own, others), inputs...); err != nil {
+			return err
+		}
+		// Another shard may have failed meanwhile, and this page may have replaced its page. That shard has saved
+		// its results before its page, so a look after the write finds them.
+		late := r.newProblems(seen)
+		if late == nil {
+			break
+		}
+		others = append(others, late...)
+	}
+	if others != nil {
+		safetext.Printf(r.Stderr, "note: the report also has %s of other commands in %s that did not pass",
+			english.Count(len(others), "run"), r.Out)
+	}
+	return nil
+}
+
+// newProblems returns the results in --out that have not passed, and are still valid. It skips the folders in seen,
+// and adds those that it reads.
+func (r *Runner) newProblems(seen map[string]bool) (problems []*result.Result) {
+	plain, compared, _ := campaign.Folders(r.Out) // If the directory cannot be searched, it has no results to add.
+	for _, folder := range slices.Concat(plain, compared) {
+		if seen[folder] || campaign.Outdated.IsOn(folder) || campaign.Gone.IsOn(folder) {
+			continue
+		}
+		stored, ok := resultIn(folder)
+		seen[folder] = true
+		if ok && isProblem(stored) && !r.hasOtherVersion(stored) {
+			problems = append(problems, stored)
+		}
+	}
+	return problems
+}
+
+func isProblem(r *result.Result) bool {
+	return r.Verdict == check.Failed || r.Verdict == check.Inconclusive
+}
