@@ -29,8 +29,8 @@ type disk struct {
 	cancel context.CancelFunc
 	mu     sync.Mutex // Each write holds mu.
 
-	failed  failure
-	failing atomic.Bool // failing is true if the most recent write has failed.
+	failed   failure
+	writeErr atomic.Pointer[error] // writeErr is the error of the most recent write, or nil if that has succeeded.
 	// discardedThrough is the highest log index that was deleted because a snapshot replaced the log.
 	// Raft may still try to read the deleted entries, so GetLog returns placeholder entries up to this
 	// index. The next append resets the field to 0.
@@ -77,11 +77,24 @@ func (d *disk) writeOnce(do func() error) error {
 	} else {
 		err = d.unlessFrozen(do)
 	}
-	wasFailing := d.failing.Swap(err != nil)
-	if err != nil && !wasFailing && !errors.Is(err, ErrClosed) {
+	if err == nil {
+		d.writeErr.Store(nil)
+		return nil
+	}
+	wasFailing := d.writeErr.Swap(new(err)) != nil
+	if !wasFailing && !errors.Is(err, ErrClosed) {
 		d.log.Warn("cannot write to disk: this node cannot lead or replicate changes that do not fit", "error", err)
 	}
 	return err
+}
+
+// WriteError returns why the replica cannot write to its disk, for example because the disk is full. It returns nil
+// once a write has succeeded again, and for a replica that is closing.
+func (r *Replica) WriteError() error {
+	if err := r.disk.writeErr.Load(); err != nil && !errors.Is(*err, ErrClosed) {
+		return *err
+	}
+	return nil
 }
 
 // unlessFrozen runs the write do while holding d.mu. After freeze has ended all writing, it returns

@@ -103,6 +103,7 @@ func watchVerb(ctx context.Context, log io.Writer, client *controlapi.Client, ve
 // updateObstacles describes what can delay an update of the cluster state. The leader waits for every
 // member that it has not removed.
 func updateObstacles(s *control.Status, target control.Target) (obstacles []string) {
+	obstacles = s.DescribeDisks()
 	if s.Leader == "" && s.Quorum != "" {
 		obstacles = append(obstacles, s.Quorum)
 	}

@@ -96,6 +96,19 @@ func TestCtlNamesWhatDelaysAnUpdate(t *testing.T) {
 	}
 }
 
+func TestCtlNamesAFullDisk(t *testing.T) {
+	const status = `{"leader": "m2", "nodes": [{"name": "m1", "state": "running", "disk_error": "no space left on device"},
+		{"name": "m2", "state": "running", "ready": true}]}`
+	const want = "m1 cannot write to its disk (no space left on device)"
+	log := logOf(t, &changingControlAPI{first: status, later: status}, 7, "limit g 1")
+	require.Contains(t, log, "still waiting: "+want)
+	require.Equal(t, 1, strings.Count(log, "\n"), log)
+
+	var s control.Status
+	require.NoError(t, json.Unmarshal([]byte(status), &s))
+	require.Contains(t, statusText(&s, 0), want)
+}
+
 func TestWaitingCommandSaysHowLongAFaultDelaysIt(t *testing.T) {
 	const (
 		notice = "the cluster takes about 33 s to notice such a fault; "
