@@ -124,6 +124,9 @@ func TestParseTime(t *testing.T) {
 		want time.Duration
 	}{
 		{"-1", -1},
+		{"-1ms", -1},
+		{"-1s", time.Nanosecond},
+		{"-1nanos", time.Nanosecond},
 		{"0", 0},
 		{"0s", 0},
 		{"5nanos", 5},
@@ -162,4 +165,13 @@ func TestParseTime(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestOnlyTheLimitsOfASearchTakeMinusOneWithAUnit(t *testing.T) {
+	validate := func(key string) error {
+		change := cluster.SettingsChange{Persistent: map[string]*string{key: new("-1s")}}
+		return (&cluster.PutSettings{SettingsChange: change}).Validate()
+	}
+	require.NoError(t, validate(cluster.SettingCancelAfter))
+	require.ErrorContains(t, validate(cluster.SettingMaxKeepAlive), "negative durations are not supported")
 }
