@@ -222,6 +222,12 @@ func TestPassNamesTheSizesThatHideABug(t *testing.T) {
 	assert.Regexp(t, "^broken rule 5: ", runSuite(t, longQueue(300), "keeps a place").failure)
 }
 
+func TestPassSaysThatAPollingLimiterGotShorterSeries(t *testing.T) {
+	r := runSuite(t, polling, "")
+	require.Empty(t, r.failure)
+	assert.Regexp(t, `in a row, but in some cases only \d+,`, r.log)
+}
+
 func TestSuitePassesSoundLimiters(t *testing.T) {
 	for _, row := range []struct {
 		name   string
@@ -239,9 +245,6 @@ func TestSuitePassesSoundLimiters(t *testing.T) {
 			require.Empty(t, r.failure)
 			assert.Regexp(t, `^no failure found in \d+ cases and \d+ schedules`, r.log)
 			assert.LessOrEqual(t, strings.Count(r.log, "\n"), 5, r.log)
-			if row.name == "limiter that counts ticks" {
-				assert.Regexp(t, `in a row, but in some cases only \d+,`, r.log)
-			}
 			if row.name != "janitor beside a ticker" { // Only some of its cases get every tick.
 				assert.Equal(t, strings.Contains(row.name, "ticks"), strings.Contains(r.log, "the longest searches"), r.log)
 			}
