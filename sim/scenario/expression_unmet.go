@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/expr-lang/expr/ast"
-	"github.com/expr-lang/expr/parser"
 )
 
 // Responses returns the IDs of the steps whose responses the expression reads.
@@ -14,11 +13,8 @@ func (p *Program) Responses() []string { return slices.Clone(p.inspection.respon
 // 200", that can be either comparison or both. If the whole expression cannot be evaluated, Unmet returns the
 // conditions whose evaluation fails.
 func (p *Program) Unmet(vars map[string]any, wanted bool) (conditions []*Program) {
-	tree, err := parser.Parse(escapeTokens(string(p.text)))
-	if err != nil {
-		return nil
-	}
-	_, wholeKnown := p.valueOf(tree.Node, vars)
+	root := p.syntax()
+	_, wholeKnown := p.valueOf(root, vars)
 	var walk func(n ast.Node, want bool)
 	walk = func(n ast.Node, want bool) {
 		if v, known := p.valueOf(n, vars); known != wholeKnown || v == want {
@@ -39,6 +35,6 @@ func (p *Program) Unmet(vars map[string]any, wanted bool) (conditions []*Program
 			conditions = append(conditions, condition)
 		}
 	}
-	walk(tree.Node, wanted)
+	walk(root, wanted)
 	return conditions
 }

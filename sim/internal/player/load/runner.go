@@ -30,7 +30,9 @@ type Runner struct {
 	// runs in real time.
 	Slots   chan struct{}
 	OnStart func() // called when the load begins; may be nil
-	Tally   Tally
+	// OnChange, if not nil, is called when a request has reached its node, and just before and after Tally counts its end.
+	OnChange func()
+	Tally    Tally
 	// MaxLateness, if not 0, keeps a load in real time from sending a whole backlog at once, as after the process
 	// was suspended. If an open load has fallen behind its plan by more than this, it skips every search that is
 	// overdue, unless it is late from waiting for Slots. A closed load is skipped only as a whole, if it would
@@ -262,6 +264,7 @@ func (l *round) runClosed() {
 // complete makes all attempts of a request whose first attempt has just reached its node, and counts how it ended.
 func (l *round) complete(r *Request) {
 	l.CountSent(r.sent + 1)
+	l.changed()
 	sender := l.senderOf(&r.Planned)
 	// The clock can be before r.Arrives, because [round.backOff] cuts short the backoff of a client that has given
 	// up.
@@ -275,11 +278,19 @@ func (l *round) complete(r *Request) {
 			break
 		}
 	}
+	l.changed() // The tally counts sent searches late, so the number in flight may have peaked since the last call.
 	index := r.logIndex
 	for s := range r.Searches {
 		l.Tally.CountEnd(s)
 		l.Log.end(index, s)
 		index++
+	}
+	l.changed()
+}
+
+func (r *Runner) changed() {
+	if r.OnChange != nil {
+		r.OnChange()
 	}
 }
 
