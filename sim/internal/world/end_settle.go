@@ -227,8 +227,8 @@ func (w *world) unsettled() error {
 }
 
 // unsettled returns nil if the cluster has settled: every node that should be a member is up and
-// ready, all agree on the leader, the members and the state version, no search is running, and no
-// change of the cluster state is queued. Otherwise its error lists the differences.
+// ready, all agree on the leader, the members and the state version, the leader has a quorum, no search
+// is running, and no change of the cluster state is queued. Otherwise its error lists the differences.
 func (sc *scenarioCluster) unsettled() error {
 	members := sc.expectedMembers()
 	leader := sc.leader()
@@ -241,11 +241,23 @@ func (sc *scenarioCluster) unsettled() error {
 	}
 	slices.Sort(names)
 	version := leader.node.State().Version()
-	var errs []error
+	errs := []error{lostQuorum(leader, names)}
 	for _, m := range members {
 		errs = append(errs, unsettledMember(m, leader.m.name, names, version))
 	}
 	return errors.Join(errs...)
+}
+
+// lostQuorum returns an error unless the named nodes are a majority of the leader's voters. A leader that has lost its
+// majority still leads until its lease ends, and all nodes agree with it meanwhile.
+func lostQuorum(leader *incarnation, names []string) error {
+	voters := leader.node.Voters()
+	gone := slices.DeleteFunc(slices.Clone(voters), func(voter string) bool { return slices.Contains(names, voter) })
+	if len(gone) == 0 || 2*len(gone) < len(voters) {
+		return nil
+	}
+	return fmt.Errorf("leader %s has no quorum: its voters are %s, and %s stopped for good",
+		leader.m.name, listNodes(voters), listNodes(gone))
 }
 
 // unsettledMember returns nil if a node is up, ready and idle, and agrees with the given leader,

@@ -112,6 +112,14 @@ func TestPausedLeaderLeavesWhenItResumes(t *testing.T) {
 	}
 }
 
+// The leader still leads when the partition ends, but the other voter has stopped without being removed.
+func TestLeaveThatDestroysTheQuorumFails(t *testing.T) {
+	const file = "seed: %d\ncluster: {managers: 2, data: 1}\n" +
+		"steps: [{at: 2s, link: [m2, rest], loss: 1, for: 45s}, {at: 6s, leave: m2, allow_no_effect: true}]"
+	r := run(t, fmt.Sprintf(file, testenv.Seed(t)%1000))
+	require.Equal(t, check.Failed, settlesOf(r).Verdict)
+}
+
 // In each row, the leave's 30 s to find a leader run out just after the end of a fault.
 func TestLeaveThatFailsAsItsFaultEndsPasses(t *testing.T) {
 	const oneManager = "managers: 1, data: 2"
