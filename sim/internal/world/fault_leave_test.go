@@ -3,6 +3,7 @@ package world_test
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"testing"
 	"time"
 
@@ -112,12 +113,18 @@ func TestPausedLeaderLeavesWhenItResumes(t *testing.T) {
 	}
 }
 
-// The leader still leads when the partition ends, but the other voter has stopped without being removed.
+// On most seeds, the leader still leads when the partition ends, but the other voter has stopped without being removed.
+// A later write tells whether that has happened.
 func TestLeaveThatDestroysTheQuorumFails(t *testing.T) {
 	const file = "seed: %d\ncluster: {managers: 2, data: 1}\n" +
-		"steps: [{at: 2s, link: [m2, rest], loss: 1, for: 45s}, {at: 6s, leave: m2, allow_no_effect: true}]"
-	r := run(t, fmt.Sprintf(file, testenv.Seed(t)%1000))
-	require.Equal(t, check.Failed, settlesOf(r).Verdict)
+		"steps: [{at: 2s, link: [m2, rest], loss: 1, for: 45s}, {at: 6s, leave: m2, allow_no_effect: true}%s]"
+	for i := range uint64(3) {
+		seed := testenv.Seed(t)%1000 + i
+		later := run(t, fmt.Sprintf(file, seed, ", {at: 100s, put_group: g, via: m1, id: write}"))
+		hasQuorum := later.Answers["write"].(scenario.Answer).Status == http.StatusOK
+		r := run(t, fmt.Sprintf(file, seed, ""))
+		require.Equal(t, hasQuorum, settlesOf(r).Verdict == check.Passed, "seed %d", seed)
+	}
 }
 
 // In each row, the leave's 30 s to find a leader run out just after the end of a fault.
