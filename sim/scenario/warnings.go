@@ -5,13 +5,16 @@ import (
 	"slices"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/urlsecret"
 )
 
 // Warning is a place in a valid file that may not do what its author meant.
 type Warning ValidationError
 
 func (f *File) warning(path, format string, args ...any) Warning {
-	return Warning(f.ErrorAt(path, format, args...))
+	w := Warning(f.ErrorAt(path, format, args...))
+	w.Message = urlsecret.Mask(w.Message) // It may quote a line of a log, and results store it.
+	return w
 }
 
 // Warnings returns the [File.StaticWarnings] in the form of errors, for printing: each message
