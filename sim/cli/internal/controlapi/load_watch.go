@@ -98,7 +98,10 @@ func (w *loadWatch) stateIn(status *control.Status, lastID string) *groupState {
 	}
 	why := whyUnlimited("load", w.who, g, w.switches)
 	if w.groupName == "" {
-		why += "; give the load a group, or add a rule. If a rule should match, a burst says why it does not"
+		why += "; give the load a group, or add a rule"
+		if w.switches.RuleMatch == wlm.MatchPooled || w.switches.RuleStore == wlm.StoreIndex {
+			why += ". If a rule should match, a burst says why it does not"
+		}
 	}
 	return &groupState{id: g.ID, whyUnlimited: why}
 }
