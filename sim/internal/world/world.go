@@ -67,6 +67,7 @@ type world struct {
 
 	holders         *holders.Tracker // holders explains the 429s of loads. It is nil without loads or recorded events.
 	searchesAtSteps searchesAtSteps
+	loadSearches    *loadSearches // loadSearches is nil without [Options.SearchEnded].
 
 	origin     time.Duration // origin is the timestamp in the history that corresponds to the scenario's time 0.
 	tornDownAt atomic.Int64  // tornDownAt is when the run of [Drive] began to stop its nodes, on the file's clock.

@@ -32,7 +32,9 @@ type Runner struct {
 	OnStart func() // called when the load begins; may be nil
 	// OnChange, if not nil, is called when a request has reached its node, and just before and after Tally counts its end.
 	OnChange func()
-	Tally    Tally
+	// OnEnd is called with each request that has ended, possibly from several goroutines. It may be nil.
+	OnEnd func(*Request)
+	Tally Tally
 	// MaxLateness, if not 0, keeps a load in real time from sending a whole backlog at once, as after the process
 	// was suspended. If an open load has fallen behind its plan by more than this, it skips every search that is
 	// overdue, unless it is late from waiting for Slots. A closed load is skipped only as a whole, if it would
@@ -286,6 +288,9 @@ func (l *round) complete(r *Request) {
 		index++
 	}
 	l.changed()
+	if l.OnEnd != nil {
+		l.OnEnd(r)
+	}
 }
 
 func (r *Runner) changed() {
