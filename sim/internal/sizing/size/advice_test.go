@@ -104,7 +104,7 @@ func TestAnswerClaimsOnlyWhatWasSized(t *testing.T) {
 			[]string{`requests for group "bi"`},
 		},
 		{
-			"the worst case lacks the goal's user", noisyUser, []string{"user-2.throttled < 2%"}, "1",
+			"the worst case lacks the goal's user", noisyUser, []string{"user-2.throttled < 10%"}, "1",
 			[]string{"over the users and nodes as evenly as in the file"}, []string{"probably", "no value tried", "too high"},
 		},
 		{
@@ -145,7 +145,7 @@ func TestBriefAnswerBeginsWithTheLimitAndEndsWithMonitorMode(t *testing.T) {
 	r := answer(t, writeFile(t, roundRobinShop), size.Options{Goals: []string{"shop.throttled < 2%"}, Seed: 1, Runs: 10})
 	brief := textOf(t, r, report.Options{})
 	require.Regexp(t, `^Start with node_limit 6 .*\nIf your clients .* use 8\.\nNext, .*\n\n`+
-		`6 is the smallest limit .* To simulate .*"via: coordinators"\. To allow for node c1 down, .* --down c1\n\n`+
+		`6 is the smallest limit .* To simulate .*"via: coordinators"\. This answer rests on .*\. To allow for node c1 down, .* --down c1\n\n`+
 		`(# .*\nPUT .*\n\{.*\n){3}\n`+
 		`In _wlm/stats, .*total_completions must rise.* should grow by under 2% .* --verbose\.\n$`, brief)
 
@@ -346,7 +346,7 @@ load:
 	for asked, offered := range map[string]string{
 		"shop.throttled < 2% except mallory":  "shop.served > 98% except mallory",
 		"shop.throttled <= 7% except mallory": "shop.served >= 93% except mallory",
-		"web.throttled < 0.1%":                "web.served > 99.9%",
+		"web.throttled < 1.5%":                "web.served > 98.5%",
 	} {
 		require.Contains(t, strings.Join(answer(t, path, goal(asked)).Sizing.Answer, " "), "--goal '"+offered+"'")
 		limit := number(t, answer(t, path, goal(offered)).Sizing.Recommended[0])
@@ -361,10 +361,10 @@ groups: {shop: {node_limit: none}}
 load:
   web: {group: shop, rate: 8/s, for: 30s, via: coordinators, takes: {p50: 200ms, p99: 15s},
     retry: {attempts: 6, wait: 1s, factor: 2}, cancel_after: 10s}`)
-	warning := strings.Join(answer(t, path, goal("web.throttled < 0.1%")).Sizing.Answer, " ")
+	warning := strings.Join(answer(t, path, withRuns(14, goal("web.throttled < 0.1%"))).Sizing.Answer, " ")
 	offered := regexp.MustCompile(`such as --goal '(.*?)'`).FindStringSubmatch(warning)
 	require.NotNil(t, offered, warning)
-	require.NotEmpty(t, answer(t, path, goal(offered[1])).Sizing.Recommended, offered[1])
+	require.NotEmpty(t, answer(t, path, withRuns(14, goal(offered[1]))).Sizing.Recommended, offered[1])
 }
 
 func TestClientsThatGiveUpAreNamedForEachCaseThatTheAnswerCovers(t *testing.T) {

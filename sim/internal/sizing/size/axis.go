@@ -27,6 +27,9 @@ func parseAxis(set string) axis {
 	path, text, _ := strings.Cut(set, "=")
 	shared := strings.HasSuffix(path, ".shared_limit")
 	a := axis{path: path, isLimit: shared || strings.HasSuffix(path, ".node_limit")}
+	if strings.HasPrefix(path, "steps.") { // A step's limit cannot be sized, since the fast model runs no steps.
+		a.isLimit = false
+	}
 	a.values = scenario.SplitValues(text)
 	if a.isLimit {
 		slices.SortStableFunc(a.values, func(x, y string) int {
@@ -52,7 +55,7 @@ func limitRank(value string, shared bool) uint64 {
 	return n
 }
 
-func (a axis) isNodeLimit() bool { return strings.HasSuffix(a.path, ".node_limit") }
+func (a axis) isNodeLimit() bool { return a.isLimit && strings.HasSuffix(a.path, ".node_limit") }
 
 // group returns the name of the workload group whose limit the axis varies. The axis's path may
 // give the group by name, or by its position in the file as in groups.1.node_limit.

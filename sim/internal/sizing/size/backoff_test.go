@@ -52,7 +52,7 @@ load:
     cancel_after: 1s
     `+row.retry)
 
-			s := answer(t, path, goal("g.gave_up < 2%")).Sizing
+			s := answer(t, path, withRuns(2, goal("g.gave_up < 2%"))).Sizing
 			if row.isLimited {
 				require.Equal(t, []string{limitOf("g")}, s.Set)
 				require.Greater(t, number(t, s.Recommended[0]), 3)

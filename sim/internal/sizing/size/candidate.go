@@ -27,7 +27,10 @@ type candidate struct {
 	// throttles tells for each group name whether any search ended as throttled by the group's limit. A
 	// throttled attempt whose retry succeeded does not count; see [bisection.throttlesAny].
 	throttles map[string]bool
-	sampled   bool // Of the logged searches that the scenario replays, only the busiest period was simulated.
+	// ranked has the results of each goal on latency by the name of its subject, with one entry per run; see
+	// [rankLostSearches].
+	ranked  map[string][]result.Searches
+	sampled bool // Of the logged searches that the scenario replays, only the busiest period was simulated.
 }
 
 // newCandidate prepares one set of settings for simulation, such as node_limit 4 with shared_limit 2.
@@ -109,7 +112,7 @@ func (c *candidate) totalLimit() (sum int) {
 }
 
 // runsFor returns the results that decide whether c's limits meet the goal g, with one entry per run.
-// These are normally the simulated results.
+// These are normally the simulated results. For a goal on latency, their percentiles include the lost searches.
 //
 // A goal such as logs.throttled < 2% may have a second source: the number of throttled searches as
 // calculated from a log's start times and durations ([inFlightCount]). That number is returned instead
@@ -118,6 +121,9 @@ func (c *candidate) totalLimit() (sum int) {
 //   - Only part of the log was simulated.
 //   - The calculated number misses the goal. This way, a limit passes only if both sources agree.
 func (c *candidate) runsFor(g goal) []result.Searches {
+	if g.metric.isLatency {
+		return c.ranked[g.name]
+	}
 	runs := c.Runs(g.name)
 	if counted, ok := c.Counted[g.name]; ok && g.boundsThrottling() && (c.sampled || !g.met(&counted)) {
 		return slices.Repeat([]result.Searches{counted}, len(runs))

@@ -207,7 +207,7 @@ func TestLosingANodeNeverLowersTheLimit(t *testing.T) {
 		path := importLog(t, generatedLog(random, 100, 3), nil)
 		if seed%2 == 1 { // without replicas, searches get shorter when a node is lost
 			via := []string{"d1", "m1", "data", "[d1, d2]"}[random.IntN(4)]
-			path = writeFile(t, fmt.Sprintf("cluster: {managers: 1, data: 3, indices: {a: {shards: 3, takes: {mean: 200ms}}}}\ngroups: {logs: {}}\nload: {l: {group: logs, via: %s, rate: 30/s, for: 3s}}", via))
+			path = writeFile(t, fmt.Sprintf("cluster: {managers: 1, data: 3, indices: {a: {shards: 3, takes: {mean: 200ms}}}}\ngroups: {logs: {}}\nload: {l: {group: logs, via: %s, rate: 30/s, for: 10s}}", via))
 		}
 		o := goal(fewThrottled)
 		o.Seed = seed

@@ -257,7 +257,7 @@ func (c *inFlightCount) worstMinute(g goal, l limits) (worst result.Minute, ever
 // node_limit with --set.
 func (e *explanation) demands() (all []result.Demand) {
 	q, c := e.q, e.q.count
-	if !e.chosen().Meets || e.whyPartial != "" || !q.onlyNodeLimitsVary() || len(c.searches) == 0 {
+	if !e.chosen().Meets || e.whyWithheld != "" || !q.onlyNodeLimitsVary() || len(c.searches) == 0 {
 		return nil
 	}
 	l := q.limitsOf(q.options.filled(e.chosen().file))

@@ -90,7 +90,7 @@ func (s *limitSearch) tryIndependentSenders(offered []string) (*result.Independe
 		return nil, err
 	}
 
-	f := needed.file.Filled()
+	f := q.options.filled(needed.file)
 	found := &result.IndependentSenders{Via: map[string]string{}}
 	vias := map[int]scenario.Via{}
 	for i, l := range f.Load {
@@ -166,6 +166,8 @@ func (e *explanation) describeIndependentSenders() []string {
 	switch found := e.independent; {
 	case found == nil:
 		return nil
+	case e.confirmation.missedByIndependent:
+		return []string{ifIndependent + ", they need a higher limit, which full runs with the file's steps could not confirm."}
 	case found.Values == nil:
 		return []string{ifIndependent + ", the goals are missed."}
 	}

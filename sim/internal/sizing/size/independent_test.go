@@ -71,7 +71,8 @@ func TestIndependentSendersGetTheLimitOfTheirVia(t *testing.T) {
 		{"turns", tenRuns(rarelyThrottled), "6", "9" + simulatedWith(`"via: coordinators"`)},
 		{"coordinators", tenRuns(rarelyThrottled, "load.web.via=coordinators"), "9", ""},
 		{"random", tenRuns(rarelyThrottled, "load.web.via=random"), "5", "9" + simulatedWith(`"via: coordinators"`)},
-		{"managers", tenRuns(rarelyThrottled, "cluster.coordinators=0"), "3", "9" + simulatedWith(`"via: data"`)},
+		{"no coordinators", tenRuns(rarelyThrottled, "cluster.coordinators=0"), "6", "9" + simulatedWith(`"via: data"`)},
+		{"managers", tenRuns(rarelyThrottled, "cluster.coordinators=0", "load.web.via=all"), "3", "9" + simulatedWith(`"via: data"`)},
 		{"data", tenRuns(rarelyThrottled, "cluster.coordinators=0", "load.web.via=data"), "9", ""},
 		{"balancer", tenRuns(rarelyThrottled, "load.web.via=balancer"), "6", "9" + simulatedWith(`"via: coordinators"`)},
 		{"list", tenRuns(rarelyThrottled, "load.web.via=[c1, d2]"), "9", "11" + simulatedWith(`"via: {c1: 1, d2: 1}"`)},
@@ -204,7 +205,7 @@ func TestIndependentSendersAgreeWithAWholeSearch(t *testing.T) {
 		pick := func(choices ...string) string { return choices[random.IntN(len(choices))] }
 		text := "cluster: {coordinators: 3, workers: 200, indices: {logs: {replicas: 1}}}\n" +
 			"groups: {a: {node_limit: 1" + pick("", ", shared_limit: 2") + "}, b: {node_limit: 1}}\nload:\n"
-		o := size.Options{Seed: seed, Runs: 1 + random.IntN(4), Down: pick("", "", "c1", "d1")}
+		o := size.Options{Seed: seed, Runs: 3 + random.IntN(4), Down: pick("", "", "c1", "d1")}
 		vias := map[string]string{}
 		for _, name := range []string{"a", "b"}[:1+random.IntN(2)] {
 			via := pick("all", "random", "balancer", "[c1, c2, c3]")
@@ -245,8 +246,8 @@ func TestIndependentSendersAtMostDoubleTheRuns(t *testing.T) {
 		options size.Options
 		others  int // limits that are simulated outside the table: the one with all nodes up
 	}{
-		{tenRuns(rarelyThrottled, "cluster={data: 1, workers: 200}"), 0},
-		{tenRuns(rarelyThrottled, "cluster={data: 1, workers: 200}", "load.web.retry={attempts: 2, wait: 50ms}"), 0},
+		{tenRuns(rarelyThrottled, "cluster={data: 1, workers: 200}", "load.web.via=all"), 0},
+		{tenRuns(rarelyThrottled, "cluster={data: 1, workers: 200}", "load.web.via=all", "load.web.retry={attempts: 2, wait: 50ms}"), 0},
 		{withDown("c2", tenRuns(rarelyThrottled, "load.web={group: shop, every: 100ms, takes: 150ms, for: 1m}")), 1},
 	} {
 		q, err := size.Read(writeFile(t, oneLoad), c.options)

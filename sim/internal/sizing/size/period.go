@@ -38,7 +38,7 @@ func cutPeriod(name string, end time.Duration) (rest string, p period, err error
 	for _, call := range periodCall.FindAllStringSubmatch(parts[2], -1) {
 		word := call[1]
 		if word == "during" {
-			return "", p, errors.New("size ignores faults, so during selects nothing: use from and until, or compare limits with wlmsim run --set")
+			return "", p, errors.New("size looks for a limit without the faults, so during selects nothing: use from and until, or compare limits with wlmsim run --set")
 		}
 		if word != "from" && word != "until" {
 			return "", p, errors.New("a period is written NAME.from(10m), NAME.until(11m) or NAME.from(10m).until(11m)")

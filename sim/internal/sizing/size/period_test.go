@@ -64,7 +64,7 @@ func TestAGoalOnAPeriodOfATraceIsCountedInThatPeriod(t *testing.T) {
 func TestAnUnusablePeriodIsAnError(t *testing.T) {
 	path := writeFile(t, quietThenBusy)
 	for period, want := range map[string]string{
-		"during(crash)":      "size ignores faults",
+		"during(crash)":      "without the faults",
 		"from(10)":           "missing a unit",
 		"since(1s)":          "a period is written",
 		"from(9s).until(9s)": "the period is empty",

@@ -162,7 +162,7 @@ func TestLoadInPlaceOfABusyLogMeetsTheMeasuredPools(t *testing.T) {
 	s := answer(t, importPool(t, busy), goal("web.p95 < 3s", written)).Sizing
 	require.False(t, s.Lines[len(s.Lines)-1].Meets, "20 concurrent searches queue for 4 threads")
 
-	s = answer(t, importPool(t, busy), goal("web.throttled < 1%", strings.Replace(written, "20/s", "2/s", 1))).Sizing
+	s = answer(t, importPool(t, busy), withRuns(10, goal("web.throttled < 1%", strings.Replace(written, "20/s", "2/s", 1)))).Sizing
 	require.NotNil(t, s.Recommended)
 	require.NotContains(t, strings.Join(s.Answer, " "), "queue")
 }

@@ -32,7 +32,7 @@ load:
   export: {group: shop, burst: 6, takes: 15s, via: c1}
   web: {group: shop, rate: 10/s, takes: 50ms, from: 1s, for: 10s, via: [c1, d1], retry: {attempts: 2, wait: 1s}}`)
 	options := goal("web.throttled < 1%")
-	options.Seed, options.Runs = 1, 3
+	options.Seed, options.Runs = 1, 4
 
 	s := answer(t, path, options).Sizing
 	require.Contains(t, onSenders(s), "use 4"+simulatedWith(`"via: {c1: 1, d1: 1}" (but with retries on another node) for load "web"`))

@@ -25,7 +25,7 @@ func TestLongTraceLosesSeedsAndThenQuietPeriods(t *testing.T) {
 	for budget, want := range map[int]string{9999: "10 seeds", 600: "2 seeds", 15: "1 seed and only the busiest 2s (3 searches, starting at 3m20s)"} {
 		q.sample = q.sampleFor(budget, 10)
 		require.Equal(t, want, q.sample.String())
-		e := explanation{finding: &finding{q: q, sample: q.sample, candidates: []candidate{{}}}}
+		e := explanation{finding: &finding{q: q, sample: q.sample, candidates: []candidate{{}}}, offered: candidate{file: f}}
 		require.Equal(t, budget < 9999, strings.Contains(e.notes()[0], want))
 	}
 }

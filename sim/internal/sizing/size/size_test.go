@@ -39,6 +39,12 @@ func goal(text string, set ...string) size.Options {
 	return size.Options{Goals: []string{text}, Set: set, Runs: 1, Seed: 1}
 }
 
+// withRuns gives a question enough runs for its random loads to decide its goals.
+func withRuns(runs int, o size.Options) size.Options {
+	o.Runs = runs
+	return o
+}
+
 func answer(t testing.TB, path string, o size.Options) *result.Result {
 	t.Helper()
 	q, err := size.Read(path, o)

@@ -37,7 +37,8 @@ func TestSummarySaysWhyTheFileThrottlesNothing(t *testing.T) {
 	}
 
 	s := answer(t, writeFile(t, laterLimit), goal("web.throttled < 1%")).Sizing
-	require.NotContains(t, strings.Join(s.Answer, "\n"), "steps", "the sized limit replaces that of the step")
+	require.Nil(t, s.Recommended, "the step's limit of 2 throttles half of the burst, whatever the initial limit")
+	require.Contains(t, s.Answer, `In the full runs, step 1 replaces the limit of group "g" with its own.`)
 }
 
 func TestErrorSaysWhatOnlyAStepCreates(t *testing.T) {
@@ -67,6 +68,6 @@ func TestUnrelatedErrorDoesNotMentionSteps(t *testing.T) {
 	} {
 		_, err := size.Read(writeFile(t, laterGroup), o)
 		require.Error(t, err)
-		require.NotContains(t, err.Error(), "ignores steps")
+		require.NotContains(t, err.Error(), "without the steps")
 	}
 }

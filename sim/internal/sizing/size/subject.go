@@ -63,6 +63,9 @@ func (s *subject) selects(o origin) bool {
 // aboutUsers reports whether s selects the searches of a single user, or leaves out certain users.
 func (s *subject) aboutUsers() bool { return s.user != "" || s.except != nil }
 
+// isSelection reports whether s selects anything but all searches of one load or group.
+func (s *subject) isSelection() bool { return s.aboutUsers() || s.period.isSet() || s.spared != "" }
+
 // selectedSenders reports for each entry of c.senders whether s selects its searches.
 func (c *inFlightCount) selectedSenders(s *subject) []bool {
 	selected := make([]bool, len(c.senders))

@@ -52,6 +52,7 @@ func TestThrottlingClusterGetsNoLimitForAGoalThatNeedsProtection(t *testing.T) {
 		{"node down", withDown("c1", question("web.p95 < 50ms", "cluster.coordinators=2"))},
 	} {
 		t.Run(row.name, func(t *testing.T) {
+			row.options.Runs = 4
 			before := answer(t, writeFile(t, strings.Replace(underLimit, counted, "", 1)), row.options)
 			require.NotContains(t, before.Sizing.Answer[0], doNotRaise)
 
@@ -91,7 +92,7 @@ func TestQuestionsThatThrottlingDoesNotAffect(t *testing.T) {
 		{"it throttles 1%", "^Without a limit", question("web.p95 < 5s", "imported.throttled_share={jobs: 0.01}")},
 		{"goal on throttled", `^Start with .*"jobs"`, question("jobs.throttled < 5%")},
 		{"served of the sized group", `^Start with .*"jobs"`, question("jobs.served > 95%")},
-		{"only another group throttles", `^Start with .*"web"`, question("web.p95 < 5s, web.throttled < 1%", retries)},
+		{"only another group throttles", `^Start with .*"web"`, withRuns(4, question("web.p95 < 5s, web.throttled < 1%", retries))},
 		{"protection from another group", `^Start with .*"jobs"`, question("web.p95 < 50ms", "imported.throttled_share={web: 0.3}")},
 	} {
 		t.Run(row.name, func(t *testing.T) {
@@ -152,7 +153,7 @@ load: {requests: {via: d1, trace: log.csv}}
 		options              size.Options
 	}{
 		{"reached", "", "", refusal + ".*list its limits with --set", question(fast)},
-		{"listing other limits would not help", "", "", refusal + `.*may be\.$`, question("jobs.p95 < 5s")},
+		{"listing other limits would not help", "", "", refusal + `.*may be\. This answer rests on [^.]*\.$`, question("jobs.p95 < 5s")},
 		{"two goals", "", "", refusal, question(fast + ", jobs.throttled < 5%")},
 		{"--set does not change the cluster", "", "", refusal, question(fast, "groups.jobs.node_limit=20,30")},
 		{"half reached", "limit: 4", "limit: 8", refusal, question(fast)},
@@ -182,7 +183,7 @@ load: {requests: {via: d1, trace: log.csv}}
 		{"listed limits of another group", "", "", `^Without a limit, .* Keep the limit of group "jobs"`, question(fast, "groups.other.node_limit=1,2")},
 		{"another group's own limit", "", "", `^Start with .*"other"`, question(fast + ", other.throttled < 1%")},
 		{"goal on throttled", "", "", `^Start with .*"jobs"`, question("jobs.throttled < 5%")},
-		{"no cluster was seen", "processors: 4, ", "", `^Without a limit[^.]*\.$`, question(fast)},
+		{"no cluster was seen", "processors: 4, ", "", `^Without a limit[^.]*\. This answer rests on [^.]*\.$`, question(fast)},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			path := writeFile(t, strings.Replace(imported, row.from, row.to, 1))

@@ -49,7 +49,7 @@ func TestVictimsGoalLimitsTheOtherGroup(t *testing.T) {
 		{"web.failed < 1%"}, {"people.served > 99%"}, {"ann.p95 < 250ms"},
 		{"web.rejected < 1%", "web.throttled < 1%"}, {"web.p99 < 400ms", "batch.throttled < 40%"},
 	} {
-		o := size.Options{Goals: goals, Seed: 1, Runs: 1}
+		o := size.Options{Goals: goals, Seed: 1, Runs: 4}
 		found := answer(t, path, o).Sizing
 		require.Equal(t, []string{"groups.jobs.node_limit"}, found.Set, goals)
 		require.Contains(t, found.Answer[2], "is the largest limit that", goals)
@@ -60,7 +60,7 @@ func TestVictimsGoalLimitsTheOtherGroup(t *testing.T) {
 
 func TestUnharmedGroupGetsItsOwnSmallestLimit(t *testing.T) {
 	for _, goals := range [][]string{{"web.served > 99%"}, {"web.throttled < 1%", "web.p95 < 1s"}} {
-		s := answer(t, writeFile(t, victim), size.Options{Goals: goals, Set: []string{"load.batch.rate=1/s"}, Seed: 1, Runs: 2}).Sizing
+		s := answer(t, writeFile(t, victim), size.Options{Goals: goals, Set: []string{"load.batch.rate=1/s"}, Seed: 1, Runs: 4}).Sizing
 		require.Equal(t, []string{"groups.people.node_limit"}, s.Set, goals)
 		require.Contains(t, s.Answer[2], "is the smallest limit that", goals)
 	}
@@ -96,8 +96,11 @@ load: {web: {group: people, rate: 28/s, for: 10s, size: 0}}
 `)
 	s := answer(t, path, goal("web.throttled < 2%")).Sizing
 	require.Regexp(t, `Warning: [4-6]\d% of the searches in load "web" return partial results`, strings.Join(s.Answer, " "))
-	s = answer(t, path, goal("web.partial < 1%")).Sizing
-	partial := func(l result.Line) float64 { return l.Loads["web"][0].Share(l.Loads["web"][0].Partial) }
+	s = answer(t, path, withRuns(2, goal("web.partial < 1%"))).Sizing
+	partial := func(l result.Line) float64 {
+		all := result.Together(l.Loads["web"])
+		return all.Share(all.Partial)
+	}
 	require.Contains(t, s.Answer[2], "is the largest limit that returns partial results for under 1%")
 	require.Less(t, partial(s.Lines[s.Best-1]), 0.01)
 	require.GreaterOrEqual(t, partial(s.Lines[s.Best]), 0.01)
@@ -106,13 +109,15 @@ load: {web: {group: people, rate: 28/s, for: 10s, size: 0}}
 // The full queue rejects what it cannot hold, which keeps the latency of the rest low.
 func TestLatencyGoalDoesNotHideRejections(t *testing.T) {
 	s := answer(t, writeFile(t, victim), goal("web.p95 < 1s", "load.batch.rate=80/s")).Sizing
-	require.Contains(t, s.Answer[0], "Without a limit, the cluster serves")
-	require.Nil(t, s.Requests)
-	require.Regexp(t, `^Warning: \d+% of the searches in load "web" are rejected or fail`, s.Answer[1])
+	unlimited, chosen := s.Lines[len(s.Lines)-1].Loads["web"][0], s.Lines[s.Best-1].Loads["web"][0]
+	require.Less(t, unlimited.Latency.P95, 1000.0)
+	require.Greater(t, unlimited.Share(unlimited.Rejected), 0.05)
+	require.NotNil(t, s.Recommended)
+	require.LessOrEqual(t, chosen.Share(chosen.Rejected), 0.05)
 }
 
 func TestVictimsOwnThrottlingIsAWarning(t *testing.T) {
-	s := answer(t, writeFile(t, strings.Replace(victim, "people: {node_limit: none}", "people: {node_limit: 1}", 1)), goal("web.rejected < 1%")).Sizing
+	s := answer(t, writeFile(t, strings.Replace(victim, "people: {node_limit: none}", "people: {node_limit: 1}", 1)), withRuns(4, goal("web.rejected < 1%"))).Sizing
 	require.Regexp(t, `Warning: \d+% of the searches in load "web" are throttled`, strings.Join(s.Answer[:s.Summary], " "))
 }
 

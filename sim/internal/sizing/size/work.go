@@ -34,6 +34,9 @@ func (q *Question) Runs() int {
 	}
 
 	runs := runsOfSearch(q.sample.runs) + q.sample.runs // The table also has a row without a limit.
+	if len(q.goals) > 0 && hasActingSteps(q.file) {
+		runs += q.sample.runs
+	}
 	if len(q.goals) > 0 {
 		for _, v := range variants(q, q.goals.any(goal.protectsVictim), func(first string) string { return first }) {
 			runs += runsOfSearch(cmp.Or(v.runs, (q.sample.runs+1)/2))

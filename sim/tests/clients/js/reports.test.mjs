@@ -22,7 +22,9 @@ test('size highlights the recommended limit, and not the one that would do for t
 test('size highlights the closest limit to a missed goal, but none if it withholds its answer', async () => {
   await open('size-closest');
   assert.deepEqual(await texts('tr.best a'), ['2 (closest)']);
-  for (const kind of ['no-goal', 'missed-without-groups', 'no-limit-needed', 'enforced', 'unknown-users', 'few-polled', 'failing']) {
+  const withheld = ['no-goal', 'missed-without-groups', 'no-limit-needed', 'enforced', 'unknown-users', 'few-polled', 'failing',
+    'missed-with-steps', 'too-few'];
+  for (const kind of withheld) {
     await open(`size-${kind}`);
     assert.deepEqual(await texts('tr.best'), [], kind);
   }
