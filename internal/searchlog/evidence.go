@@ -51,7 +51,9 @@ func (r *reader) countMessage(rec *record) {
 }
 
 // isMessage reports whether a field has the name under which logging libraries write a record's message.
-func (f *field) isMessage() bool { return f.normalized == "msg" || f.normalized == "message" }
+func (f *field) isMessage() bool {
+	return f.normalized == "msg" || f.normalized == "message" || f.normalized == "event"
+}
 
 // kindOfMessage returns the first word of a message, in lower case. A message that mentions a search has the kind
 // [SearchMessages] instead, so "search 17 done" and "slow search" are of one kind. So has a message that mentions a

@@ -13,6 +13,7 @@ const (
 	jsonSyntax
 	log4jSyntax
 	nginxSyntax
+	indentedText // no record, but a line that continues another, as in a stack trace
 )
 
 // findRecord returns the record in a line, and its syntax, or the whole line and noSyntax. It skips any prefix that

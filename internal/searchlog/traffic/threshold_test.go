@@ -2,7 +2,6 @@ package traffic_test
 
 import (
 	"fmt"
-	"io"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -12,8 +11,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/wlmsim/wlmsim/internal/searchlog"
-	"github.com/wlmsim/wlmsim/internal/searchlog/traffic"
 	"github.com/wlmsim/wlmsim/internal/testenv"
 )
 
@@ -42,10 +39,19 @@ func seemsToHaveThreshold(t *testing.T, durations []int) bool {
 		end := time.UnixMilli(1_773_738_000_000 + 37*int64(i)).UTC().Format("2006-01-02T15:04:05,000")
 		fmt.Fprintf(&log, "[%s][WARN][c.s.r.slowlog] [n1] took[%dms], took_millis[%[2]d], indices[logs], source[{}], id[]\n", end, took)
 	}
-	open := func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(log.String())), nil }
-	read, err := traffic.Read([]traffic.Source{{Path: "slow.log", Open: open}}, searchlog.Options{})
-	require.NoError(t, err)
-	return read.Defects.Threshold > 0
+	return read(t, log.String()).Defects.Threshold > 0
+}
+
+// warnsOfThreshold reads a proxy's log with these durations.
+func warnsOfThreshold(t *testing.T, durations []int) bool {
+	var log strings.Builder
+	log.WriteString("start_time,path,duration_ms\n")
+	for i, took := range durations {
+		fmt.Fprintf(&log, "%d,/logs/_search,%d\n", 1_773_738_000_000+37*i, took)
+	}
+	found := read(t, log.String())
+	require.Zero(t, found.Defects.Threshold)
+	return found.PossibleThreshold != "" && slices.Contains(found.Warnings, found.PossibleThreshold)
 }
 
 // With WLMSIM_SOAK=1 and -v, this prints the error rates in docs/reference/imports.md.
@@ -53,7 +59,7 @@ func TestMostThresholdsAreFoundAndFewInvented(t *testing.T) {
 	testenv.Slow(t)
 	random := rand.New(rand.NewPCG(testenv.Seed(t), 0))
 	workloads := testenv.Iterations(150, 1000)
-	var partial, missed, invented, inventedByFixedCost int
+	var partial, missed, invented, inventedByFixedCost, notWarned, falseWarnings int
 	for range workloads {
 		all, hasFixedCost := generatedDurations(random)
 		if seemsToHaveThreshold(t, all) {
@@ -61,6 +67,9 @@ func TestMostThresholdsAreFoundAndFewInvented(t *testing.T) {
 			if hasFixedCost {
 				inventedByFixedCost++
 			}
+		}
+		if warnsOfThreshold(t, all) {
+			falseWarnings++
 		}
 
 		// Choose a threshold that hides at least a tenth of the searches, and leaves at least 20.
@@ -72,12 +81,18 @@ func TestMostThresholdsAreFoundAndFewInvented(t *testing.T) {
 				if !seemsToHaveThreshold(t, logged) {
 					missed++
 				}
+				if !warnsOfThreshold(t, logged) {
+					notWarned++
+				}
 				break
 			}
 		}
 	}
 	t.Logf("missed the threshold of %d of %d partial logs, and invented one for %d of %d complete logs, of which %d had a fixed cost",
 		missed, partial, invented, workloads, inventedByFixedCost)
+	t.Logf("in a proxy's format, %d of the partial logs got no warning, and %d of the complete logs got one", notWarned, falseWarnings)
+	require.Less(t, notWarned, partial*2/3)
+	require.Less(t, falseWarnings, workloads/15)
 	require.Less(t, missed, partial/4)
 	require.Less(t, invented, workloads/4)
 }
@@ -89,4 +104,27 @@ func TestFewSearchesShowAThresholdOnlyIfAllAreSlow(t *testing.T) {
 
 func TestSearchesOfOneDurationShowNoThreshold(t *testing.T) {
 	require.False(t, seemsToHaveThreshold(t, slices.Repeat([]int{100}, 50)))
+}
+
+// evenDurations returns n durations in milliseconds, one every step from the shortest on.
+func evenDurations(n, shortest, step int) (all []int) {
+	for i := range n {
+		all = append(all, shortest+i*step)
+	}
+	return all
+}
+
+func TestFastestSearchOf17MillisecondsShowsNoThreshold(t *testing.T) {
+	for step := 1; step <= 8; step++ {
+		require.False(t, seemsToHaveThreshold(t, evenDurations(100, 17, step)), "step %d", step)
+		require.True(t, seemsToHaveThreshold(t, evenDurations(100, 21, step)), "step %d", step)
+	}
+}
+
+func TestOnlyAUsualThresholdGetsAWarningOutsideSlowLogs(t *testing.T) {
+	tail := evenDurations(10, 400, 100)
+	require.True(t, warnsOfThreshold(t, slices.Concat(evenDurations(100, 101, 2), tail)))
+	require.False(t, warnsOfThreshold(t, slices.Concat(evenDurations(100, 71, 2), tail)))
+	require.False(t, warnsOfThreshold(t, evenDurations(100, 101, 2)))
+	require.False(t, warnsOfThreshold(t, slices.Concat(slices.Repeat([]int{100}, 8), tail, tail)))
 }
