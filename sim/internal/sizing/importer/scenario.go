@@ -136,6 +136,9 @@ func (d *Draft) findings() (all []finding) {
 			// Add no warning, because [Draft.describePolls] has already reported the throttled searches.
 		case remedy == "":
 			corrected = append(corrected, reason)
+		case d.hasGap():
+			// Such a log gives not even an estimate. The command's last line says how to get a complete one.
+			warnings = append(warnings, reason)
 		case d.requests != nil && d.requests.polled:
 			// The remedy is not printed. For polls, it would be to try the limit in monitor mode, but there is no
 			// limit yet. wlmsim size gives that advice later.

@@ -115,8 +115,9 @@ func TestPollsOfAThrottlingGroupLeadToMonitorMode(t *testing.T) {
 		_, err := size.Read(path, goal("reports.throttled < 2%"))
 		require.ErrorContains(t, err, "import a log that names them")
 		blind := answer(t, path, shop).Sizing
-		require.Regexp(t, monitorFirst, blind.Answer[1])
-		require.Regexp(t, `polls cannot see throttled searches, and .* throttled [4-6]\d% of the searches\. .* far too low\.$`, blind.Answer[2])
+		require.Regexp(t, `^No limit can be recommended: polls cannot see throttled searches, and .* throttled [4-6]\d% of .* poll again`, blind.Answer[0])
+		require.Empty(t, blind.Recommended)
+		require.Len(t, blind.Requests, 1)
 		require.NotContains(t, strings.Join(answer(t, path, goal("wiki.throttled < 2%")).Sizing.Brief, " "), "cannot see")
 
 		update := blind.Requests[0]
@@ -126,10 +127,8 @@ func TestPollsOfAThrottlingGroupLeadToMonitorMode(t *testing.T) {
 		s := answer(t, path, shop).Sizing
 		require.Regexp(t, "^Next, try the limit in monitor mode", s.Answer[1])
 
-		for limit, isEnough := range map[string]bool{blind.Recommended[0]: false, s.Recommended[0]: true} {
-			real := simulateAgain(t, withLimit(t, writeFile(t, busyCluster), number(t, limit)), "shop", "")
-			require.Equal(t, isEnough, real.Share(real.Refused) < 0.15, "node_limit %s throttles %d of %d", limit, real.Refused, real.Sent)
-		}
+		real := simulateAgain(t, withLimit(t, writeFile(t, busyCluster), number(t, s.Recommended[0])), "shop", "")
+		require.Less(t, real.Share(real.Refused), 0.15)
 	})
 }
 

@@ -32,10 +32,16 @@ func TestLogThatLacksSearchesGivesNoLimit(t *testing.T) {
 	hits := overlappingSearches(func(start time.Time, took int) string {
 		return fmt.Sprintf(`{"_source":{"start_time":%d,"index":"logs","node":"n1","took_ms":%d}}`, start.UnixMilli(), took)
 	})
+	requests := overlappingSearches(func(start time.Time, took int) string {
+		return fmt.Sprintf(`{"start_time":%d,"path":"/logs/_search","node":"n1","took_ms":%d}`, start.UnixMilli(), took)
+	})
+	whole := strings.Join(requests, "\n")
 	for _, row := range []struct{ kind, log, advice string }{
 		{"threshold", strings.Join(slowLog, "\n"), "threshold.trace to 0ms"},
 		{"top_n", `{"top_queries":[` + strings.Join(topQueries, ",") + "]}", "threshold.trace to 0ms"},
 		{"truncated", `{"hits":{"total":{"value":900},"hits":[` + strings.Join(hits, ",") + "]}}", "export all pages"},
+		{"multi_searches", strings.Replace(whole, "/_search", "/_msearch", 3), "threshold.trace to 0ms"},
+		{"lost", strings.Replace(whole, "\n", "\n"+requests[0][:55]+"\n", 3), "correct the unreadable lines"},
 	} {
 		t.Run(row.kind, func(t *testing.T) {
 			imported, replayed := importWith(t, row.log, nil), writeFile(t, row.log)
@@ -59,4 +65,14 @@ func TestLogThatLacksSearchesGivesNoLimit(t *testing.T) {
 			require.Equal(t, []string{"6"}, answer(t, cleared, goal(fewThrottled)).Sizing.Recommended)
 		})
 	}
+}
+
+func TestFewMultiSearchesAmongManySearchesStillGiveALimit(t *testing.T) {
+	requests := overlappingSearches(func(start time.Time, took int) string {
+		return fmt.Sprintf(`{"start_time":%d,"path":"/logs/_search","node":"n1","took_ms":%d}`, start.UnixMilli(), took)
+	})
+	log := strings.Replace(strings.Join(requests, "\n"), "/_search", "/_msearch", 2)
+	s := answer(t, importWith(t, log, nil), goal(fewThrottled)).Sizing
+	require.Equal(t, []string{"6"}, s.Recommended)
+	require.Contains(t, s.Answer[0], "probably higher")
 }

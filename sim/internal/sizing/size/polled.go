@@ -142,7 +142,7 @@ func (q *Question) describeDistortion(d scenario.Distortion) (reason, remedy str
 	}
 	reason = "polls cannot see throttled searches, and the cluster's current limit throttled " + share + " of the searches"
 	if q.throttlesTooManyForPolls() {
-		reason += ". Unless the clients retried those, the recommended limit can be far too low"
+		reason += ". Unless the clients retried those, a limit from these polls can be far too low"
 	}
 	return reason, remedy
 }

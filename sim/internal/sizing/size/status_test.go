@@ -59,7 +59,8 @@ func TestSearchesThatAProxyTurnedAwayMakeALowerBound(t *testing.T) {
 // since an outage can make searches pile up.
 func TestLowerBoundCountsLoggedDurations(t *testing.T) {
 	const log = `start,user,path,node,duration,status
-0s,ann,/logs/_msearch,d1,100ms,200
+0s,ann,/logs/_search,d1,100ms,200
+1s,ann,/_plugins/_sql,d1,100ms,200
 5000ms,ann,/logs/_search,d1,9s,502
 6110ms,ann,/logs/_search,d1,9s,502
 7230ms,ann,/logs/_search,d1,9s,502
@@ -70,7 +71,7 @@ func TestLowerBoundCountsLoggedDurations(t *testing.T) {
 	path := importFiles(t, log)
 	unserved := answer(t, path, goal("logs.throttled <= 0%")).Sizing
 	require.Equal(t, []string{"1"}, unserved.AtLeast, "imported with 502s")
-	require.Contains(t, unserved.Answer[0], "probably higher", "the _msearch is a second reason")
+	require.Contains(t, unserved.Answer[0], "probably higher", "the SQL request is a second reason")
 	require.Contains(t, strings.Join(unserved.Answer, "\n"), "3 searches got a 502 or 503")
 
 	require.NoError(t, os.WriteFile(filepath.Join(filepath.Dir(path), "trace.csv"), []byte(log), 0o600))

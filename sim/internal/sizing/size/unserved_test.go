@@ -235,7 +235,7 @@ func TestGoalThatNeedsASimulationMentionsManyUnservedSearches(t *testing.T) {
 
 // Release 0.8.0 gave a search with a 503 the duration of another one, and left its takes empty.
 func TestLowerBoundIgnoresDurationsThatAnEarlierImportBorrowed(t *testing.T) {
-	path := importFiles(t, "start,user,path,node,duration\n0s,ann,/logs/_msearch,n1,1s\n")
+	path := importFiles(t, "start,user,path,node,duration\n0s,ann,/logs/_search,n1,1s\n1s,ann,/_plugins/_sql,n1,1s\n")
 	const trace = `time,user,roles,index,takes,duration,node,group
 0ms,ann,,logs,1000ms,1000ms,d1,
 5000ms,ann,,logs,,1000ms,d1,
