@@ -69,7 +69,7 @@ func (p *Program) ReadsCounterOf(node, group string) bool {
 	return unnamed > 0 || slices.ContainsFunc(p.inspection.metrics, isReset)
 }
 
-// noteChanges records whether a syntax node makes the expression's value fall, or is costly to evaluate.
+// noteChanges records whether a syntax node has a value that can fall, and whether it reads a load's history.
 func (in *inspector) noteChanges(node ast.Node) {
 	switch n := node.(type) {
 	case *ast.MemberNode:
@@ -82,7 +82,19 @@ func (in *inspector) noteChanges(node ast.Node) {
 	case *ast.BinaryNode:
 		isFixed := in.operands[n.Right].constant || isDurationLiteral(n.Right)
 		in.canFall = in.canFall || (!isFixed && (n.Operator == "-" || n.Operator == "/"))
+		if mirrored[n.Operator] != "" {
+			in.canFall = in.canFall || in.comparesWithPartOf(n.Left, n.Right) || in.comparesWithPartOf(n.Right, n.Left)
+		}
 	}
+}
+
+// comparesWithPartOf reports whether the two sides of a comparison are a count, and a multiple or fraction of a count.
+// That is another way to write a share, as in "load.a.throttled > 5% * load.a.sent".
+func (in *inspector) comparesWithPartOf(count, part ast.Node) bool {
+	isCount := func(n ast.Node) bool { return in.operands[n].unit == countUnit }
+	scaled, ok := part.(*ast.BinaryNode)
+	isScaled := ok && (scaled.Operator == "*" || scaled.Operator == "/")
+	return isCount(count) && isScaled && (isCount(scaled.Left) || isCount(scaled.Right))
 }
 
 func isDurationLiteral(n ast.Node) bool {
