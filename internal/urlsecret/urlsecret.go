@@ -35,6 +35,10 @@ var (
 	// addressWithToken is for a whole argument that has a token but no scheme.
 	addressWithToken = regexp.MustCompile(`(^|=)([^\s:/\\]+):?@` + hostAndPort + `/?$`)
 
+	// urlWithQuery matches a URL that has a query. It needs a scheme or a port, or else a pattern such as logs/a?.log
+	// would match.
+	urlWithQuery = regexp.MustCompile(`(?i)(?:://|\bhttps?[:/]+|:\d+\b)[^\s"?]*\?` + restOfURL)
+
 	// parameters matches the parameters of a query or a fragment. It needs no scheme, and not even the "?", since a log
 	// may have only the path, or only the query. The "&&" of an expression and the " #" of a comment begin none.
 	parameters = regexp.MustCompile(`(?:\?|[^\s&][&#])[^\s"&=?#]*=` + restOfURL)
@@ -48,9 +52,23 @@ func Mask(text string) string {
 	text = urlWithSlashInToken.ReplaceAllString(text, "${1}"+Masked+"@${3}")
 	text = urlWithToken.ReplaceAllString(text, "${1}"+Masked+"@")
 	text = urlWithPassword.ReplaceAllString(text, "${1}"+Masked+"@")
+	text = urlWithQuery.ReplaceAllStringFunc(text, maskBareParameters)
 	return parameters.ReplaceAllStringFunc(text, func(query string) string {
 		return parameterValue.ReplaceAllString(query, "="+Masked)
 	})
+}
+
+// maskBareParameters masks the parameters without a value in a match of [urlWithQuery]. Such a parameter may be a
+// token, as in ?TOKEN. The "=" with which a token in base64 can end is no value.
+func maskBareParameters(match string) string {
+	before, query, _ := strings.Cut(match, "?")
+	all := strings.Split(query, "&")
+	for i, parameter := range all {
+		if parameter != "" && !strings.Contains(strings.TrimRight(parameter, "="), "=") {
+			all[i] = Masked
+		}
+	}
+	return before + "?" + strings.Join(all, "&")
 }
 
 // MaskWhole is like [Mask] for a text that is one URL, which therefore does not end at a space or a quote.

@@ -12,11 +12,14 @@ import (
 func TestMaskHidesLoginsAndValues(t *testing.T) {
 	for _, row := range []struct{ name, text, want string }{
 		{"a token as the user", "https://SECRET:x-oauth-basic@db/a", "https://xxxxx@db/a"},
-		{"any parameter", "http://db:9200/?sig=SECRET&pretty&code=SECRET: EOF", "http://db:9200/?sig=xxxxx&pretty&code=xxxxx: EOF"},
+		{"any parameter", "http://db:9200/?sig=SECRET&pretty&code=SECRET: EOF", "http://db:9200/?sig=xxxxx&xxxxx&code=xxxxx: EOF"},
 		{"a login and a query", `Get "http://a:***@db/?p=SECRET": EOF`, `Get "http://xxxxx@db/?p=xxxxx": EOF`},
 		{"an @ in a value", "at http://db:9200/?p=SECRET@SECRET, and", "at http://xxxxx, and"},
-		{"an empty value first", "http://db/?a=&b=SECRET", "http://db/?a=&b=xxxxx"},
-		{"a name without a value first", "http://db/?a&b=SECRET", "http://db/?a&b=xxxxx"},
+		{"an empty value first", "http://db/?a=&b=SECRET", "http://db/?xxxxx&b=xxxxx"},
+		{"a name without a value first", "http://db/?a&b=SECRET", "http://db/?xxxxx&b=xxxxx"},
+		{"a token as the query", "at http://db/?SECRET: EOF", "at http://db/?xxxxx: EOF"},
+		{"a padded token without a scheme", "db:9200?SECRET==", "db:9200?xxxxx"},
+		{"a URL at the end of a question", "(did you mean http://db:9200?)", ""},
 		{"a fragment", "http://db/#access_token=SECRET", "http://db/#access_token=xxxxx"},
 		{"a quoted line of a log", `"\"GET /logs/_search?q=it's=SECRET\" 200"`, `"\"GET /logs/_search?q=xxxxx\" 200"`},
 		{"an expression", "expect: a&&b==1 #c=2", ""},
