@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -77,6 +78,35 @@ func TestOutIsAsPrivateAsItsSources(t *testing.T) {
 			require.NoError(t, err)
 			require.Equal(t, fs.FileMode(0o600), info.Mode(), name)
 		}
+	}
+}
+
+func TestPageIsAsPrivateAsTheTracesThatItShows(t *testing.T) {
+	testenv.Slow(t)
+	t.Chdir(t.TempDir())
+	const scenario = "cluster: {nodes: 1}\ngroups: {g: {}}\n"
+	writeFiles(t, ".", map[string]string{
+		"fails.yaml":  scenario + "load: {web: {trace: t.csv, group: g}}\nexpect: [load.web.served == 2]\n",
+		"passes.yaml": scenario + "load: {web: {burst: 1}}\nexpect: [load.web.served == 1]\n",
+		"t.csv":       "time,duration\n2026-01-05T09:00:00Z,10ms\n",
+	})
+	require.NoError(t, os.Chmod("t.csv", 0o600))
+
+	// The page of the passing shard shows the run of the failing one.
+	for _, row := range []struct {
+		line string
+		code int
+	}{
+		{"size fails.yaml --goal web.throttled<1%", exitPassed},
+		{"run fails.yaml --jobs 0 --seeds 1..2 --shard 0/2", exitFailed},
+		{"run passes.yaml --jobs 0 --seeds 1..2 --shard 1/2", exitPassed},
+	} {
+		code, _, log := command(strings.Fields(row.line + " --out out")...)
+		require.Equal(t, row.code, code, log)
+		info, err := os.Stat("out/index.html")
+		require.NoError(t, err)
+		require.Equal(t, fs.FileMode(0o600), info.Mode(), row.line)
+		require.NoError(t, os.Remove("out/index.html"))
 	}
 }
 

@@ -164,7 +164,7 @@ func (r *Runner) recordSources(results []*result.Result) {
 		return
 	}
 	for _, one := range results {
-		path := filepath.Join(campaign.Folder(folderFor(r.Out, one.Compared), one), foundFile)
+		path := filepath.Join(r.folderOf(one), foundFile)
 		text, _ := json.Marshal(source{
 			Given: one.File, FromOut: filepath.ToSlash(relativePath(r.Out, one.File)), Named: !r.Search.Found[one.File],
 		})

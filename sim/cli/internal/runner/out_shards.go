@@ -2,6 +2,7 @@ package runner
 
 import (
 	"io"
+	"path/filepath"
 	"slices"
 
 	"github.com/wlmsim/wlmsim/internal/english"
@@ -23,12 +24,12 @@ func (r *Runner) writePage(tasks []campaign.Task, own []*result.Result) error {
 	}
 	seen := map[string]bool{}
 	for _, one := range own {
-		seen[campaign.Folder(folderFor(r.Out, one.Compared), one)] = true
+		seen[r.folderOf(one)] = true
 	}
 
 	others := r.newProblems(seen)
 	for notes := r.Stderr; ; notes = io.Discard {
-		if err := WritePage(notes, r.Out, slices.Concat(own, others), inputs...); err != nil {
+		if err := WritePage(notes, r.Out, slices.Concat(own, others), slices.Concat(inputs, r.resultFiles(others))...); err != nil {
 			return err
 		}
 		// Another shard may have failed meanwhile, and this page may have replaced its page. That shard has saved
@@ -61,6 +62,19 @@ func (r *Runner) newProblems(seen map[string]bool) (problems []*result.Result) {
 		}
 	}
 	return problems
+}
+
+// resultFiles returns the paths at which results are stored. Such a file is as private as the traces of its run, which
+// this command may not know.
+func (r *Runner) resultFiles(results []*result.Result) (paths []string) {
+	for _, one := range results {
+		paths = append(paths, filepath.Join(r.folderOf(one), campaign.ResultFile))
+	}
+	return paths
+}
+
+func (r *Runner) folderOf(one *result.Result) string {
+	return campaign.Folder(folderFor(r.Out, one.Compared), one)
 }
 
 func isProblem(r *result.Result) bool {

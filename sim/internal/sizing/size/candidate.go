@@ -102,6 +102,14 @@ func (q *Question) listCandidates() (err error) {
 	return err
 }
 
+// Scenarios returns the file under each combination of the values that are compared. The caller must not change them.
+func (q *Question) Scenarios() (files []*scenario.File) {
+	for _, c := range q.candidates {
+		files = append(files, c.file)
+	}
+	return files
+}
+
 // totalLimit returns the sum of c's limits, such as 6 for node_limit 4 with shared_limit 2. It serves
 // to sort the rows of the result table. A value such as "none" counts as 0.
 func (c *candidate) totalLimit() (sum int) {
