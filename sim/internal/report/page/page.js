@@ -70,7 +70,7 @@ const shownFailures = 3, failureLines = 8;
 function checkTable(some) {
   const lines = text => text.split('\n').map((l, i) => [i > 0 && h('br'), l]);
   const line = c => row(h('td', {}, verdict(c.verdict)), h('td', {}, h('div', {}, about.invariants[c.name] ?? code(c.name))),
-    h('td', {}, h('div', {}, c.found ? [foundText(c), c.at !== undefined && h('span', {class: 'soft'}, ' ', c.message)] : lines(c.message))));
+    h('td', {}, h('div', {}, c.found ? [foundText(c), c.at !== undefined && h('span', {class: 'soft'}, ' · ', lines(c.message))] : lines(c.message))));
   return wide(h('table', {}, h('thead', {}, row(h('td'), h('th', {}, 'Expected'), some.some(c => c.found || c.message) && h('th', {}, 'Actual'))), h('tbody', {}, some.map(line))));
 }
 
