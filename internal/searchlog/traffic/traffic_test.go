@@ -71,6 +71,9 @@ func TestOnlyLinesThatMayBeSearchesCountAsLost(t *testing.T) {
 		{"a search with a level", app, `2026-03-17T09:00:05.000Z [info] search index=logs duration_ms=310`, 1},
 		{"a pretty-printed search", app, "{\n  \"index\": \"logs\",\n  \"duration_ms\": 310\n}", 1},
 		{"a request in another format", nginx, `2026-03-17T09:00:05.000Z 192.0.2.1 ann GET /logs/_search 200 0.310`, 1},
+		{"a health check with the searches' duration field", app, `healthcheck ok duration_ms=1`, 0},
+		{"a message about a search", app, `search done duration_ms=310`, 1},
+		{"the end of a cut record", app, `oes","duration_ms":310}`, 1},
 		{"other timed work", app, `cache warmed, elapsed=310`, 0},
 		{"a search without a time", app, `{"logger":"search","index":"logs","duration_ms":310}`, 1},
 		{"a stack trace", app, "Traceback (most recent call last):\n  File \"a.py\", line 7\n    search(index=\"logs\")\nValueError: GET /logs/_search", 0},
@@ -101,6 +104,62 @@ func TestTornEndsStackTracesAndAFewCutLinesAreNoDefect(t *testing.T) {
 	require.Zero(t, read(t, lines(4, appLine)+"Traceback (most recent call last):\n  run()\nKeyError: 'a'\n").Defects)
 	require.Zero(t, read(t, strings.Replace(lines(200, appLine), "\n", "\n"+cut+"\n", 2)).Defects)
 	require.Equal(t, 3, read(t, strings.Replace(lines(200, appLine), "\n", "\n"+cut+"\n", 3)).Defects.Lost)
+}
+
+func TestSearchesThatLackTheirDurationCountAsLost(t *testing.T) {
+	const header = "start_time,index,duration_ms,status\n"
+	row := func(rest string) func(time.Time) string {
+		return func(start time.Time) string { return iso(start) + ",logs," + rest }
+	}
+	nginx := nginxLine("", 200, "192.0.2.5:9200")
+	// endingIn returns a line of nginx that has another end from its user agent on.
+	endingIn := func(end string) func(time.Time) string {
+		return func(start time.Time) string {
+			before, _, _ := strings.Cut(nginx(start), `curl"`)
+			return before + end
+		}
+	}
+	for _, test := range []struct {
+		name, header string
+		whole, odd   func(time.Time) string
+		odds, lost   int
+	}{
+		{"cut in a quote", "", nginx, endingIn(""), 4, 4},
+		{"cut after a quote", "", nginx, endingIn(`curl"`), 4, 4},
+		{"a torn last line", "", nginx, endingIn(""), 1, 0},
+		{"answered by nginx", "", endingIn(`c" upstream_response_time=0.310`), endingIn(`c" upstream_response_time=-`), 4, 0},
+		{"a placeholder", header, row("310,200"), row("N/A,200"), 4, 4},
+		{"throttled", header, row("310,200"), row(",429"), 4, 0},
+		{"abandoned", header, row("310,200"), row(",499"), 4, 0},
+		{"failed, by an ambiguous name", "start_time,index,duration_ms,proxy_status\n", row("310,200"), row(",500"), 4, 0},
+		{"no durations at all", header, row(",200"), row(",200"), 4, 0},
+		{"a trace", "time,index,duration\n", row("310ms"), row(""), 4, 0},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			log := test.header + lines(20, test.whole)
+			for i := range test.odds {
+				log += test.odd(startOf(20+i)) + "\n"
+			}
+			require.Equal(t, test.lost, read(t, log).Defects.Lost)
+		})
+	}
+}
+
+func TestQuotedLineIsMaskedBeforeItIsShortened(t *testing.T) {
+	secret := "hush" + strings.Repeat("a", 80)
+	for _, line := range []string{
+		"connecting to https://admin:" + secret + "@search.example.com:9200",
+		`{"u":"https://admin:` + secret + "@os/logs/_search",
+		`{"u":"https:\/\/admin:hush@os\/logs\/_search?k=hush","start_ti`,
+	} {
+		malformed := read(t, lines(4, appLine)+line+"\n").Malformed
+		require.Len(t, malformed, 1)
+		require.Contains(t, malformed[0], "https://xxxxx@")
+		require.NotContains(t, malformed[0], "hush")
+	}
+
+	_, err := readWith("connecting to https://admin:"+secret+"@os\n", searchlog.Options{})
+	require.ErrorContains(t, err, `starting with "connecting to https://xxxxx@os"`)
 }
 
 func TestStartMustAgreeWithTheOtherTime(t *testing.T) {

@@ -378,3 +378,36 @@ func TestMistypedRowOfAShortTraceIsAnErrorEvenWithDates(t *testing.T) {
 	_, err := scenario.Read(path + ".yaml")
 	require.ErrorContains(t, err, "file:3:1: invalid time")
 }
+
+func TestLoadAndImportAgreeOnMissingDurations(t *testing.T) {
+	work := steadyWorkload(rand.New(rand.NewPCG(testenv.Seed(t), 3)))
+	const every = 20
+	for status, gaps := range map[int]int{200: 1, 499: 0} {
+		log := logFormat{header: "start_time,index,duration_ms,status\n", line: func(i int, s realSearch) string {
+			if i%every == 1 {
+				return fmt.Sprint(iso(s.start), ",logs,N/A,", status)
+			}
+			return fmt.Sprint(iso(s.start), ",logs,", s.took, ",200")
+		}}.render(work)
+		replayed, imported := asTrace(t, log), importFiles(t, log)
+
+		want := scenario.Distortion{Kind: scenario.LogDurations, Count: len(work) / every}
+		require.Contains(t, replayed.TraceDistortions(), want)
+		require.Contains(t, imported.Imported.Distortions, want)
+		for _, f := range []*scenario.File{replayed, imported} {
+			require.Len(t, f.Gaps(), gaps)
+			for _, gap := range f.Gaps() {
+				require.Equal(t, scenario.Distortion{Kind: scenario.LogLost, Count: want.Count}, gap.Distortion)
+			}
+		}
+	}
+}
+
+func TestLoadSaysOnceThatItsLogMayHaveAThreshold(t *testing.T) {
+	log := "start_time,index,duration_ms\n" + lines(100, func(i int) string {
+		return fmt.Sprintf("%s,logs,%d\n", iso(137*i), 300+int(-200*math.Log(1-float64(i)/100)))
+	})
+	notes := fmt.Sprint(asTrace(t, log).Notes())
+	require.Contains(t, notes, "file may lack its fast searches: no search took under 300ms")
+	require.Equal(t, 1, strings.Count(notes, "no search took under"))
+}
