@@ -26,6 +26,7 @@ type sizeFigures struct {
 	ThrottledAxis sizeAxis           `json:"throttled_axis"`
 	P95Axis       sizeAxis           `json:"p95_axis"`
 	Concurrency   []concurrencyChart `json:"concurrency,omitempty"`
+	Commands      []string           `json:"commands,omitempty"` // see [result.Sizing].Commands
 	sizeChoice
 }
 
@@ -56,6 +57,9 @@ func percentageOf(share float64) percentage { return percentage{share, result.Pe
 type p95Span struct {
 	Text string    `json:"text"`
 	MS   []float64 `json:"ms,omitempty"`
+	// Lost is true if a goal on this p95 is missed, and searches that were not served count against it. MS lacks
+	// those searches, so it can be within the goal.
+	Lost bool `json:"lost,omitempty"`
 }
 
 type sizeUser struct {
@@ -80,7 +84,7 @@ func newSizeFigures(s *result.Sizing) *sizeFigures {
 	drawn := drawnName(s)
 	others := slices.DeleteFunc(slices.Clone(s.Names), func(name string) bool { return name == drawn })
 	f := &sizeFigures{Names: append([]string{drawn}, others...), Lines: make([]sizeLine, len(s.Lines))}
-	f.Titles = titlesOf(s.Set)
+	f.Titles, f.Commands = titlesOf(s.Set), s.Commands
 	for _, name := range f.Names {
 		for i, c := range outcome.SizeColumns(s, name) {
 			switch {
@@ -88,7 +92,7 @@ func newSizeFigures(s *result.Sizing) *sizeFigures {
 				f.addThrottled(c)
 			case c.Label == "p95":
 				for j := range s.Lines {
-					f.Lines[j].P95 = append(f.Lines[j].P95, p95Span{c.Cells[j], p95Range(s.Lines[j].Runs(name))})
+					f.Lines[j].P95 = append(f.Lines[j].P95, p95Span{c.Cells[j], p95Range(s.Lines[j].Runs(name)), missesWithLostSearches(s, &s.Lines[j], name)})
 				}
 			default:
 				f.addFurther(name, c)
@@ -202,6 +206,18 @@ func drawnName(s *result.Sizing) string {
 
 func throttledShare(runs ...result.Searches) float64 {
 	return outcome.Metrics.Throttled.Share(outcome.Of(runs...))
+}
+
+// missesWithLostSearches reports whether a line certainly misses a goal on the p95 of a name, some of whose searches
+// gave up, were rejected or failed. A line does not say which of several goals it misses, but no p95 can be met if
+// over 5% of the searches are lost.
+func missesWithLostSearches(s *result.Sizing, l *result.Line, name string) bool {
+	total := result.Together(l.Runs(name))
+	lost := total.GaveUp + total.Failed + total.Contended
+	if l.Meets || lost == 0 || goalOf(s, name, "p95", exactTime) == nil {
+		return false
+	}
+	return len(s.Targets) == 1 || 20*lost > lost+total.Served
 }
 
 func p95Range(runs []result.Searches) []float64 {

@@ -46,6 +46,18 @@ const requests = all => !all ? [] : [h('h2', {}, 'Try it in monitor mode'),
   h('p', {}, 'With ', code('wlm.workload_group.mode'), ' enabled, watch ', code('total_would_throttle'), ' in ', code('_wlm/stats'), '.'),
   all.map(r => [h('p', {class: 'soft'}, r.when), h('pre', {}, `${r.method} ${r.path}\n${JSON.stringify(r.body)}`)])];
 
+/**
+ * Shows a sentence of the answer. If it ends in an advised command, that gets a box. No line breaks inside an option.
+ * @param {string} text
+ * @param {string[]} commands
+ * @returns {HTMLElement[]}
+ */
+function answerSentence(text, commands) {
+  const advised = commands.find(line => text.endsWith(line));
+  if (advised) return [h('p', {}, text.slice(0, -advised.length)), ...command(advised)];
+  return [h('p', {}, text.split(/(--[a-z]\S*(?: '.*?'\S*)?)/).map((part, i) => i % 2 ? h('span', {class: 'option'}, part) : part))];
+}
+
 // showSize draws the figures of size.go.
 function showSize(main, r) {
   const s = r.sizing, lines = s.lines;
@@ -60,23 +72,26 @@ function showSize(main, r) {
     return plot(height, [...goalLines(throttledAxis, height),
       ...share > mostRefused ? [beyond(height / 2 + 5, colour)] : dots.map(v => `<circle cx="${place(v, mostRefused)}" cy="${height / 2}" r="3.5" fill="${colour}" opacity=".5"/>`)].filter(Boolean));
   };
-  const times = ({p95}) => plot(height, [...goalLines(p95Axis, height), ...p95.flatMap(({ms}, i) => {
+  const times = ({p95}) => plot(height, [...goalLines(p95Axis, height), ...p95.flatMap(({ms, lost}, i) => {
     if (!ms) return [];
     const [least, median, most] = ms, y = height * (i + .5) / loads.length, x = v => place(v, slowest);
+    if (lost) return [beyond(y + 5, 'var(--fault)')];
     if (median > slowest) return [beyond(y + 5, 'var(--ink)')];
     return [`<line x1="${x(least)}" x2="${x(most)}" y1="${y}" y2="${y}" class="load-${i % 2}"/>`, seriesMarker(i, x(median), y)];
   })].filter(Boolean));
 
   const table = h('table', {class: 'sizes'}), users = h('div', {class: 'sentences'}), failed = r.verdict !== 'passed';
-  const [answer] = s.answer, summary = s.summary ?? 1, paragraphs = texts => texts.map(text => h('p', {}, text));
+  const [answer] = s.answer, summary = s.summary ?? 1, paragraphs = texts => texts.map(text => answerSentence(text, view.commands ?? []));
   const caveats = s.answer.slice(summary);
+  const aboutLost = figures.some(f => f.p95.some(({lost}) => lost))
+    ? [h('p', {class: 'soft'}, '✕ marks a p95 that misses its goal once the searches that gave up, were rejected or failed count as too slow.')] : [];
   document.title = answer;
   main.replaceChildren(
     h('p', {class: 'soft'}, results.length > 1 && [h('a', {href: '#'}, 'All results'), ' / '], code(r.file)),
     h('h1', {}, failed && h('span', {class: 'fault'}, '✕ '), answer.replace(/\.$/, '')),
     ...warnings(r),
     h('div', {class: 'sentences'}, paragraphs(s.answer.slice(1, summary)), r.about && h('p', {class: 'soft'}, r.about)),
-    ...lines.every(l => l.minor) ? [] : [wide(table), users],
+    ...lines.every(l => l.minor) ? [] : [wide(table), ...aboutLost, users],
     h('div', {class: 'sentences'}, view.concurrency?.map(concurrency), caveats.length > 0 && h('h2', {}, 'Caveats'), paragraphs(caveats), requests(s.requests)),
     h('h2', {}, 'Run it again'), ...command(r.repeat));
 
@@ -90,7 +105,7 @@ function showSize(main, r) {
         h('tr', {class: [i + 1 === highlighted && 'best', i + 1 === now && 'current'].filter(Boolean).join(' ')},
           f.values.map((v, j) => h('td', {}, j ? v : h('a', {id: `line-${i + 1}`, href: link({line: i + 1}), 'aria-current': i + 1 === now && 'true'}, v || '–', i + 1 === remarked && ` ${remark}`))),
           h('td', {class: 'num', 'data-label': `Throttled in ${hit}`}, f.throttled.text), h('td', {class: 'drawn'}, refusals(f)),
-          h('td', {class: 'num'}, f.p95.map(({text}, j) => [j > 0 && h('br'), text])), h('td', {class: 'drawn'}, times(f)),
+          h('td', {class: 'num'}, f.p95.map(({text, lost}, j) => [j > 0 && h('br'), lost ? h('span', {class: 'fault'}, `✕ ${text}`) : text])), h('td', {class: 'drawn'}, times(f)),
           f.further?.map(text => h('td', {class: 'num'}, text)), h('td', {class: 'num'}, f.busy)))));
     labelled(table);
     users.hidden = !lines[now - 1]?.users?.length;

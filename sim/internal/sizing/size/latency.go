@@ -44,6 +44,11 @@ func latency(l outcome.Latency) func(*result.Searches) float64 {
 	}
 }
 
+// fallsOnLostSearch reports whether g is a goal on latency whose statistic is [endless] because s has lost searches.
+func (g goal) fallsOnLostSearch(s *result.Searches) bool {
+	return g.metric.isLatency && g.metric.of(s) == endless && lostSearches(s) > 0
+}
+
 // rankLostSearches returns the results of t, with percentiles that rank the lost searches above the served ones. For
 // example, if 3 of 100 searches are lost, p95 is the latency of the third slowest served search. It changes t.
 func rankLostSearches(t *load.Tally) result.Searches {

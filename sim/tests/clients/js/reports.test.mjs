@@ -30,6 +30,16 @@ test('size highlights the closest limit to a missed goal, but none if it withhol
   }
 });
 
+test('size offers the advised command to copy, and marks a p95 that lost searches spoil', async () => {
+  await open('size-missed-with-steps');
+  assert.match(await page.innerText('.sentences pre'), /^wlmsim\s+run\s/);
+  await open('size-too-few');
+  assert.doesNotMatch(await page.innerText('h1'), /seeds/);
+  assert.match(await page.innerText('.sentences pre'), /^wlmsim\s+size\s.*--seeds 1\.\.\d+/s);
+  await open('size-lost');
+  assert.match(await page.innerText('table.sizes .fault >> nth=0'), /^✕/);
+});
+
 test('size names its columns and its lines, and has a sentence above each request', async () => {
   await open('size-no-groups');
   assert.deepEqual(await texts('table.sizes a'), ['as in the file', 'no limit']);
