@@ -211,6 +211,10 @@ func TestPrintedRequestsBuildTheClusterThatWasSized(t *testing.T) {
 				}
 			}
 			s := answer(t, path, options).Sizing
+			if strings.Contains(s.Answer[0], "too few random searches") { // Counters give random arrivals.
+				options.Runs = 100
+				s = answer(t, path, options).Sizing
+			}
 			t.Logf("source: %s, nodes: %d, has groups: %v, group: %s, %s", source, nodes, hasGroups, group, s.Answer[0])
 			needsHeader := false
 			for _, r := range s.Requests {
