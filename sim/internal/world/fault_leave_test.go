@@ -3,7 +3,6 @@ package world_test
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"testing"
 	"time"
 
@@ -113,17 +112,16 @@ func TestPausedLeaderLeavesWhenItResumes(t *testing.T) {
 	}
 }
 
-// On most seeds, the leader still leads when the partition ends, but the other voter has stopped without being removed.
-// A later write tells whether that has happened.
+// In most runs, m2 stops without being removed, and m1 still leads when the partition ends. In the others, the removal
+// succeeds, and m1 is a majority on its own.
 func TestLeaveThatDestroysTheQuorumFails(t *testing.T) {
 	const file = "seed: %d\ncluster: {managers: 2, data: 1}\n" +
-		"steps: [{at: 2s, link: [m2, rest], loss: 1, for: 45s}, {at: 6s, leave: m2, allow_no_effect: true}%s]"
+		"steps: [{at: 2s, link: [m2, rest], loss: 1, for: 45s}, {at: 6s, leave: m2, allow_no_effect: true}]"
 	for i := range uint64(3) {
-		seed := testenv.Seed(t)%1000 + i
-		later := run(t, fmt.Sprintf(file, seed, ", {at: 100s, put_group: g, via: m1, id: write}"))
-		hasQuorum := later.Answers["write"].(scenario.Answer).Status == http.StatusOK
-		r := run(t, fmt.Sprintf(file, seed, ""))
-		require.Equal(t, hasQuorum, settlesOf(r).Verdict == check.Passed, "seed %d", seed)
+		r := run(t, fmt.Sprintf(file, testenv.Seed(t)%1000+i))
+		leave := r.StepRows[1].Results[0]
+		want := map[string]check.Verdict{"done": check.Passed, "stopped; removal not confirmed": check.Failed}
+		require.Equal(t, want[leave], settlesOf(r).Verdict, leave)
 	}
 }
 
