@@ -5,8 +5,9 @@ package netsim
 // with that port. It runs on the network's goroutine and must not wait for the network.
 //
 // A connection breaks when the other host crashes. It also breaks when a partition has delayed a message in
-// either direction for too long: a packet beyond its timeout, or a stream's data until the server has closed the
-// stream. Loss alone breaks no connection, since the connection's other messages are then only late. The notice
+// either direction for too long: a packet beyond its timeout, a stream's data until the server has closed the
+// stream, or either until its sender no longer resends it (see [KeptConnections.Disconnect]).
+// Loss alone breaks no connection, since the connection's other messages are then only late. The notice
 // of a break travels like a packet, so a partition delays it too. No connection breaks while [Network.HoldBack]
 // is in force.
 func (k KeptConnections) OnBreak(report func(address string)) {

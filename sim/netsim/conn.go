@@ -15,6 +15,7 @@ type stream struct {
 	id             uint64
 	port           int  // the listener's port
 	isPoll         bool // see [Traffic.Polls]
+	isPooled       bool // opened by [Host.DialPooled]
 	dialer, server conn
 	there, back    half // from the dialer to the server, and back
 }
@@ -161,8 +162,8 @@ func (c *conn) CloseWrite() error {
 	return nil
 }
 
-// Close implements net.Conn. Written bytes still arrive. A second call returns
-// net.ErrClosed.
+// Close implements net.Conn. Written bytes still arrive, unless a long partition holds them up. A second call
+// returns net.ErrClosed.
 func (c *conn) Close() error {
 	n := c.host.net
 	n.mu.Lock()

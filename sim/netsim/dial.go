@@ -111,6 +111,7 @@ func (c *conn) connect(ctx context.Context, pooled bool) error {
 	deadline := time.Now().Add(n.cfg.DialTimeout)
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	c.stream.isPooled = pooled
 	if pooled && ctx.Err() == nil && c.out.link.pooledLocked(c.stream.port) && c.stream.server.offerLocked() {
 		c.opened = true
 		return nil

@@ -26,6 +26,9 @@ type half struct {
 	stalled    bool          // true while a partition delays the messages; see link.stalled
 	wasStalled bool          // true if a partition has ever delayed them
 	held       bool          // true while the first message waits for [Network.Deliver]; see Network.held
+	// blockedSince is when a partition stalled the messages, or [never] if a paused host did. It is valid while
+	// stalled is true.
+	blockedSince int64
 
 	writing      bool // a Write is in progress
 	ended, reset bool // whether an [End] or a [Reset] was sent; a [Refused] counts as a reset
@@ -111,6 +114,7 @@ func (h *half) awaitLocked() {
 // stallLocked delays the messages until all partitions of the link have healed.
 func (h *half) stallLocked() {
 	h.stalled, h.wasStalled = true, true
+	h.blockedSince = h.link.blockedSinceLocked()
 	h.seq = 0
 	h.link.stalled = append(h.link.stalled, h)
 }

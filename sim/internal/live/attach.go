@@ -21,7 +21,8 @@ func Attach(c *node.Config, host *livenet.Host, previous Addresses) (Addresses, 
 	c.Gossip = node.GossipNetwork{
 		Address: s.addresses.Gossip,
 		Network: gossip.Network{
-			Listener: streams, Packets: s.packets, Dial: streams.Dial, Kept: streams, OnBreak: streams.OnBreak,
+			Listener: streams, Packets: s.packets, Dial: streams.Dial,
+			Kept: streams, Disconnect: streams.Disconnect, OnBreak: streams.OnBreak,
 		},
 	}
 	c.Gossip.RoundTrip = host.MaxRoundTrip

@@ -56,6 +56,14 @@ func (s *sessions) keepConnection(address string, session *yamux.Session) {
 	s.reportBreak(address)
 }
 
+// Disconnect implements [gossip.Network.Disconnect]. Closing a TLS connection can block, so it only ends the read
+// of [sessions.keepConnection], which then closes the connection and its session.
+func (s *sessions) Disconnect(address string) {
+	if kept, open := s.kept.Load(address); open {
+		_ = kept.(net.Conn).SetReadDeadline(time.Now()) // This fails only if the connection is closed already.
+	}
+}
+
 // OnBreak implements [gossip.Network.OnBreak].
 func (s *sessions) OnBreak(report func(address string)) { s.onBreak.Store(&report) }
 

@@ -60,7 +60,8 @@ func (o NodeOptions) addNetworks(c *node.Config, s *sockets, raftTLS, httpTLS *t
 	c.Gossip = node.GossipNetwork{
 		Address: s.addresses.Gossip, Key: o.Security.GossipKey,
 		Network: gossip.Network{
-			Listener: streams, Packets: s.packets, Dial: streams.Dial, Kept: streams, OnBreak: streams.OnBreak,
+			Listener: streams, Packets: s.packets, Dial: streams.Dial,
+			Kept: streams, Disconnect: streams.Disconnect, OnBreak: streams.OnBreak,
 			Resolve: o.resolveSeed,
 		},
 	}

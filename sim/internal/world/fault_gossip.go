@@ -21,9 +21,10 @@ func (m *member) gated(n gossip.Network) gossip.Network {
 	}
 	g := &m.gate
 	return gossip.Network{
-		Listener: &gatedListener{Listener: n.Listener, gate: g, done: make(chan struct{})},
-		Packets:  &gatedPackets{PacketConn: n.Packets, gate: g, done: make(chan struct{})},
-		OnBreak:  n.OnBreak,
+		Listener:   &gatedListener{Listener: n.Listener, gate: g, done: make(chan struct{})},
+		Packets:    &gatedPackets{PacketConn: n.Packets, gate: g, done: make(chan struct{})},
+		Disconnect: n.Disconnect,
+		OnBreak:    n.OnBreak,
 		Dial: func(ctx context.Context, address string) (net.Conn, error) {
 			c, err := n.Dial(ctx, address)
 			if err != nil {

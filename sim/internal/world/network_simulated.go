@@ -69,11 +69,12 @@ func (n simulatedNetwork) connect(c *node.Config, inc *incarnation) error {
 	c.Gossip = node.GossipNetwork{Address: n.gossipAddress(m), RoundTrip: m.host.MaxRoundTrip}
 	kept := m.host.KeptConnections(m.port(GossipPort))
 	c.Gossip.Network = m.gated(gossip.Network{
-		Listener: streams,
-		Packets:  packets,
-		Dial:     m.host.DialPooled,
-		Kept:     kept,
-		OnBreak:  kept.OnBreak,
+		Listener:   streams,
+		Packets:    packets,
+		Dial:       m.host.DialPooled,
+		Kept:       kept,
+		Disconnect: kept.Disconnect,
+		OnBreak:    kept.OnBreak,
 	})
 	var remoteErr, httpErr error
 	c.Remote, remoteErr = m.remoteNetwork()

@@ -138,11 +138,18 @@ steps:`
   - {at: 1s, delay: applier.published, node: d2, for: 3s}
   - {at: 2s, put_group: web, node_limit: 1, via: d1}
   - {at: 3s, put_group: web, node_limit: 2}`, ""},
-		{"an abandoned write is lost", `
+		{"an abandoned write arrives after a partition", `
   - {at: 1s, link: [d2, rest], loss: 1, for: 30s}
+  - {at: 15s, put_group: web, node_limit: 1, via: d2, id: late}
+  - {at: 16s, end: late}
+  - {at: 17s, put_group: web, node_limit: 2}`,
+			"put_group web may have been overtaken: a write that was sent later may have been applied before it"},
+		{"an abandoned write is lost", `
+  - {at: 1s, link: [d2, rest], loss: 1, for: 90s}
   - {at: 15s, put_group: web, node_limit: 1, via: d2, id: lost}
   - {at: 16s, end: lost}
-  - {at: 17s, put_group: web, node_limit: 2}`, ""},
+  - {at: 17s, put_group: web, node_limit: 2}
+  - {at: 18s, crash: d2}`, ""},
 		{"a waiting client leaves", `
   - {at: 1s, pause: d2, for: 3s}
   - {at: 2s, put_rule: r, group: web, users: [bo], via: d2}

@@ -199,14 +199,25 @@ steps: [{at: 1s, search: a, index: logs, via: m1, takes: 1s}, {at: 1s, search: b
 	}
 }
 
-func TestLostReleaseIsAnExpectedFailure(t *testing.T) {
-	_, all := verdicts(t, `cluster: {managers: 1, data: 2}
+func TestOnlyALostReleaseIsAnExpectedFailure(t *testing.T) {
+	for _, c := range []struct {
+		name, partition string
+		want            check.Verdict
+	}{
+		{"the owner is removed for long", "link: [d1, rest], for: 65s", check.ExpectedFailure},
+		{"the owner is removed briefly", "link: [d1, rest], for: 45s", check.Passed},
+		{"the connection stays open", "link: [d1, c1], for: 65s", check.Passed},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			_, all := verdicts(t, `cluster: {managers: 1, data: 1, coordinators: 1}
 groups: {g: {shared_limit: 5}}
 steps:
-  - {at: 1s, search: a, group: g, via: d1, takes: 2s}
-  - {at: 1s, search: b, group: g, via: d2, takes: 2s}
-  - {at: 2s, link: [d1, d2], loss: 1, for: 60s}`)
-	require.Equal(t, check.ExpectedFailure, all["permits_return"])
+  - {at: 0s, delay: coordinator.merged, node: c1, for: 3s}
+  - {at: 1s, search: a, group: g, via: c1}
+  - {at: 2s, loss: 1, `+c.partition+`}`)
+			require.Equal(t, c.want, all["permits_return"])
+		})
+	}
 }
 
 // A stored history has only the text of each step, and must give the checks the same facts.

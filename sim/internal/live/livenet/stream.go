@@ -5,7 +5,10 @@ import (
 	"context"
 	"io"
 	"net"
+	"sync/atomic"
 	"time"
+
+	"github.com/wlmsim/wlmsim/internal/tcpresend"
 )
 
 // A writer blocks once maxSegments segments are in flight, as with a full TCP window. Each segment has up to
@@ -49,13 +52,24 @@ type writeCloser struct {
 }
 
 // relay copies one direction of a connection until its source ends, with the link's latency and partitions.
-// It then closes the destination, which also ends the relay of the other direction.
+// It then closes the destination, which also ends the relay of the other direction. If the source has ended
+// during a partition that outlasts [tcpresend.AfterClose], the remaining bytes are lost.
 func (h *Host) relay(from net.Conn, to io.WriteCloser, peer string, d direction) {
 	inFlight := make(chan segment, maxSegments)
-	go h.readSegments(from, peer, d, inFlight)
+	var sourceEnded atomic.Bool
+	go func() {
+		h.readSegments(from, peer, d, inFlight)
+		sourceEnded.Store(true)
+	}()
 	defer to.Close()
+
+	lost := false
 	for s := range inFlight {
-		if h.awaitArrival(h.ctx, peer, d, s.arrival) == nil && len(s.bytes) > 0 {
+		// Neither latency nor the wait for a slow reader counts as time in a partition.
+		due := time.Now().Add(max(0, time.Until(s.arrival)))
+		err := h.awaitArrival(h.ctx, peer, d, s.arrival)
+		lost = lost || (sourceEnded.Load() && time.Since(due) > tcpresend.AfterClose)
+		if err == nil && !lost && len(s.bytes) > 0 {
 			_, _ = to.Write(s.bytes) // If the connection is broken, the relay of the other direction notices.
 		}
 	}
