@@ -38,6 +38,24 @@ func TestKeptConnectionLastsAsLongAsItsSession(t *testing.T) {
 	require.Empty(t, packets)
 }
 
+func TestDisconnectClosesTheKeptConnectionAfterItsPackets(t *testing.T) {
+	near, _ := startSessions(t, "127.0.0.1:0")
+	far, _ := startSessions(t, "127.0.0.1:0")
+	packets := make(chan []byte, 1)
+	far.Receive(func(packet []byte) { packets <- packet })
+	to := far.Addr().String()
+	send(t, near, far, "a stream")
+	for !near.Send(to, []byte("release"), time.Minute) {
+		runtime.Gosched()
+	}
+
+	session := near.open(to)
+	near.Disconnect(to)
+	<-session.CloseChan()
+	require.False(t, near.Send(to, nil, time.Minute))
+	require.Equal(t, "release", string(<-packets))
+}
+
 func TestInvalidKeptPacketIsNotDelivered(t *testing.T) {
 	s, _ := startSessions(t, "127.0.0.1:0")
 	s.Receive(func(packet []byte) { t.Errorf("delivered %q", packet) })

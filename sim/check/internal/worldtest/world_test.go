@@ -220,6 +220,21 @@ steps:
 	}
 }
 
+// A request for a permit also outlasts a short partition. The coordinator releases the late grant only if it still
+// waits for the response, which it does for 30 s.
+func TestRequestThatOutlastsAPartitionCanLeakItsPermit(t *testing.T) {
+	for partition, want := range map[string]check.Verdict{"10s": check.Passed, "45s": check.ExpectedFailure} {
+		_, all := verdicts(t, `cluster: {managers: 1, data: 1, coordinators: 1}
+groups: {g: {shared_limit: 5}}
+steps:
+  - {at: 1s, search: before, group: g, via: c1, expect: 200}
+  - {at: 2s, link: [d1, c1], loss: 1, for: `+partition+`}
+  - {at: 3s, search: during, group: g, via: c1, expect: 429}
+  - {at: 60s, search: after, group: g, via: c1, expect: 200}`)
+		require.Equal(t, want, all["permits_return"], partition)
+	}
+}
+
 // A stored history has only the text of each step, and must give the checks the same facts.
 func TestValuesOfStepsEqualThoseInTheirText(t *testing.T) {
 	f, err := scenario.Parse("test.yaml", []byte(`cluster: {managers: 1, data: 1}

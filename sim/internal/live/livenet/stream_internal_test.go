@@ -4,10 +4,11 @@ import (
 	"io"
 	"net"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/internal/goruntime/synctest"
 )
 
 func TestOnlyALongPartitionLosesTheBytesOfAClosedConnection(t *testing.T) {
