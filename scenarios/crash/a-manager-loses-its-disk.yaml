@@ -1,5 +1,5 @@
 about: A cluster manager that loses its disk rejoins as a new voter and recovers the current limits.
-cluster: {data: 2}
+cluster: {data: 2, indices: {logs: {replicas: 1}}}
 groups:
   g: {node_limit: 3}
 steps:
@@ -12,6 +12,6 @@ steps:
   - {at: 40s, crash: m1, for: 20s}
   - {at: 50s, put_group: g, node_limit: 2, via: m3, expect: [200, took < 5s]}
   - {at: 55s, get_groups: read, via: m2, expect: [200, g in groups]}
-  # A data node also recovers from a lost disk.
+  # A data node also recovers from a lost disk. Without the replica on d2, OpenSearch would lose its shard for good.
   - {at: 70s, crash: d1, disk: lost, for: 1s}
   - {at: 90s, search: last, expect: [200, shards.failed == 0]}

@@ -9,4 +9,5 @@ steps:
   - {at: 10s, put_group: g, node_limit: 2, via: m1, every: 50ms, times: 60}   # the others compact their logs
   - {at: 25s, lead: m2}
   - {at: 26s, crash: d1, disk: lost, for: 1s}                                 # d1 starts again from m2's log
-  - {at: 35s, search: afterwards, group: g, via: d1, expect: 200}
+  - {at: 34s, create_index: fresh}                                            # the older shards were on the lost disk
+  - {at: 35s, search: afterwards, index: fresh, group: g, via: d1, expect: 200}

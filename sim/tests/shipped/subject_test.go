@@ -98,7 +98,7 @@ func TestFilesNeedTheirSubject(t *testing.T) {
 		{"explore/settings-and-a-group-in-one-node.yaml", "groups.other.node_limit=none"},
 		{"3.10/a-shared-bucket-tells-the-users-name.yaml", "groups.g.by=group"},
 		{"3.10/a-role-is-not-capped-by-its-limit.yaml", "groups.roles.node_limit=2"},
-		{"3.10/a-serial-multi-search-does-not-overtake-its-release.yaml", "groups.g.shared_limit=100"},
+		{"3.10/a-serial-multi-search-rarely-overtakes-its-release.yaml", "groups.g.shared_limit=100"},
 		{"load/clients-that-give-up-return-their-permits.yaml", "groups.g.node_limit=100"},
 		{"principal/a-comma-does-not-merge-users.yaml", "groups.g.node_limit=100"},
 		{"principal/a-principal-stays-on-its-coordinator.yaml", "groups.g.by=group"},

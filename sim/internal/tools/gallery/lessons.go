@@ -17,7 +17,7 @@ var lessons = []lesson{
 	},
 	{
 		"Without jitter, clients retry in lockstep",
-		"Two bursts have the same retry budget. With jitter, the burst gets through; without it, most clients run out of attempts.",
+		"Two bursts have the same retry budget. With jitter, the burst gets through; without it, many clients run out of attempts.",
 		"run scenarios/load/a-retry-storm-with-jitter.yaml",
 	},
 	{

@@ -14,7 +14,7 @@ import (
 )
 
 // needsOneThread is an example that relies on the order of messages which arrive together.
-const needsOneThread = "3.10/a-serial-multi-search-does-not-overtake-its-release.yaml"
+const needsOneThread = "3.10/a-serial-multi-search-rarely-overtakes-its-release.yaml"
 
 func TestCheapExamplesPass(t *testing.T) {
 	if testing.Short() || exact.Enabled {
