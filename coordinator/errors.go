@@ -28,7 +28,7 @@ const phaseDFS, phaseQuery, phaseFetch = "dfs", "query", "fetch"
 // partial results were not allowed, or if the coordinator could not merge their results.
 type SearchError struct {
 	Phase    string // Phase is dfs, query, fetch or create_pit.
-	Reason   string // Reason is AllShardsFailed or PartialFailure. It is empty if Cause is set.
+	Reason   string // Reason is AllShardsFailed, PartialFailure or names the missing shards. It is empty if Cause is set.
 	Failures []ShardFailure
 	Cause    *cluster.Error // Cause says why the results could not be merged.
 }
@@ -42,15 +42,21 @@ func (e *SearchError) Error() string {
 	return fmt.Sprintf("%s: %s", e.Reason, e.Failures[0].Reason)
 }
 
-// Unwrap returns e.Cause, if it is set, followed by the error of each failed shard.
+// Unwrap returns e.Cause, if it is set, followed by the error of each failed shard. Unavailable shards come last,
+// since they are the cause of the search's status only if no other shard has failed.
 func (e *SearchError) Unwrap() (causes []error) {
 	if e.Cause != nil {
 		causes = append(causes, e.Cause)
 	}
+	var unavailable []error
 	for _, f := range e.Failures {
-		causes = append(causes, f.Error)
+		if f.Unavailable {
+			unavailable = append(unavailable, f.Error)
+		} else {
+			causes = append(causes, f.Error)
+		}
 	}
-	return causes
+	return append(causes, unavailable...)
 }
 
 // errPanicked is the error of a search that panicked. The client does not get the

@@ -60,6 +60,12 @@ func (s *search) openPoint(ctx context.Context, r *PointRequest) (*Point, error)
 		return nil, err
 	}
 
+	if !r.AllowPartial {
+		if err := p.requireAllShards(phaseOpenPoint, "allow_partial_pit_creation"); err != nil {
+			return nil, err
+		}
+	}
+
 	opening := s.contextRequest(wire.OpenPoint, s.coordinator.newContextID())
 	opening.KeepAlive, opening.Point = r.KeepAlive, true
 	opening.Task = s.task.ID().Number

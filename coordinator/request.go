@@ -159,6 +159,7 @@ type ShardFailure struct {
 	Node           string `json:"node"`
 	*cluster.Error `json:"reason"`
 	// Unavailable is true if the shard had no usable copy when the search began: the nodes of its copies had been
-	// removed, or no copy matched the preference. OpenSearch counts such a shard neither as successful nor as failed.
+	// removed, were still starting, or did not match the preference. OpenSearch counts such a shard neither as
+	// successful nor as failed.
 	Unavailable bool `json:"unavailable,omitzero"`
 }

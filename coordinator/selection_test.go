@@ -192,7 +192,7 @@ func TestShardWithoutAMatchingCopyFails(t *testing.T) {
 		}
 
 		w.inject(rejected().on(wire.Query).and(rejected().on(wire.DFS)).and(rejected().on(wire.OpenPoint)))
-		_, pointErr := w.c.OpenPoint(t.Context(), coordinator.PointRequest{Preference: "_only_local"})
+		_, pointErr := w.c.OpenPoint(t.Context(), coordinator.PointRequest{Preference: "_only_local", AllowPartial: true})
 		rows := []struct {
 			name string
 			err  error
@@ -204,6 +204,11 @@ func TestShardWithoutAMatchingCopyFails(t *testing.T) {
 		for _, row := range rows {
 			require.Equal(t, []int{0, 1, 2, 3, 4, 5}, failedShards(searchError(t, row.err).Failures), row.name)
 		}
+
+		// Without partial results, the missing shards fail the request before the others are tried.
+		_, pointErr = w.c.OpenPoint(t.Context(), coordinator.PointRequest{Preference: "_only_local"})
+		require.Equal(t, []int{0, 2, 3, 5}, failedShards(searchError(t, pointErr).Failures))
+		require.ErrorContains(t, pointErr, "Consider using `allow_partial_pit_creation`")
 
 		require.EqualError(t, w.search(t.Context(), coordinator.Request{Preference: "_only_nodes:d1"}).err,
 			"no data nodes with criteria [d1] found for shard: [logs][1]")

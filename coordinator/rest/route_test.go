@@ -185,12 +185,13 @@ func TestTheStatusOfAFailedSearchDependsOnItsShardFailures(t *testing.T) {
 		want  int
 	}{
 		{"rejections", []cluster.Kind{cluster.TooMany, cluster.TooMany, cluster.TooMany}, 429},
-		{"nodes out of reach", []cluster.Kind{wire.NodeNotConnected, wire.NodeNotConnected, wire.TimedOut}, 503},
-		{"both", []cluster.Kind{cluster.TooMany, wire.NodeNotConnected, cluster.TooMany}, 503},
+		{"nodes out of reach", []cluster.Kind{wire.NodeNotConnected, wire.NodeDisconnected}, 500},
+		{"a lost connection and rejections", []cluster.Kind{cluster.TooMany, wire.NodeDisconnected, cluster.TooMany}, 500},
+		{"the last server error decides", []cluster.Kind{wire.NodeNotConnected, wire.TimedOut}, 503},
 		{"shards elsewhere", []cluster.Kind{wire.ShardNotFound, wire.ShardNotFound, wire.ShardNotFound}, 503},
 		{"bad requests", []cluster.Kind{cluster.IllegalArgument, cluster.Parsing, cluster.Validation}, 400},
 		{"an index deleted meanwhile", []cluster.Kind{cluster.IndexNotFound, cluster.IndexNotFound, cluster.IndexNotFound}, 404},
-		{"a bad request and a rejection", []cluster.Kind{cluster.IllegalArgument, cluster.TooMany, cluster.TooMany}, 500},
+		{"a bad request and a rejection", []cluster.Kind{cluster.IllegalArgument, cluster.TooMany, cluster.TooMany}, 400},
 		{"one that is broken", []cluster.Kind{wire.NodeNotConnected, wire.BadAnswer, wire.NodeNotConnected}, 500},
 		{"an unknown kind", []cluster.Kind{"odd", "odd", "odd"}, 500},
 	}

@@ -14,7 +14,7 @@ steps:
   - {at: 6s, search: partial, group: one, takes: 3s, expect: [200, shards.failed == 1]}
   - {at: 7s, crash: d2, for: 5s}
 
-  - {at: 30s, search: failed, group: one, takes: 3s, expect: 503}
+  - {at: 30s, search: failed, group: one, takes: 3s, expect: 500}
   - {at: 31s, crash: d1, for: 5s}
   - {at: 31s, crash: d2, for: 5s}
 

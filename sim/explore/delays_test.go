@@ -59,7 +59,7 @@ explore:
     chaos: [{link: [c1, rest], loss: 1, id: cut}, {end: cut}]
     one: [{search: a, group: g, via: c1, hold: true}]
     two: [{search: b, group: g, via: d1, hold: true}]
-expect: [never: a == 503 and b == 200]`},
+expect: [never: a == 500 and b == 200]`},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
@@ -81,11 +81,11 @@ func TestMissingOutcomeIsSoughtWithDelays(t *testing.T) {
 		note         string
 	}{
 		// Under this seed, only the first schedule has the timeout.
-		{"sometimes", "expect: [sometimes: s == 503]", check.Passed, 11, ""},
+		{"sometimes", "expect: [sometimes: s == 500]", check.Passed, 11, ""},
 		{"fails", "expect: [fails: s == 200]", check.Passed, 11, ""},
 		{"a violation that never occurs", "breaks: {'3.10': [permits_bounded]}", check.Inconclusive, 15, ""},
-		{"a failure that the delay causes", "expect: [sometimes: s == 503, s == 200]", check.Failed, 11, `the outcome of "sometimes s == 503" was missing`},
-		{"an earlier failure", "expect: [sometimes: s == 503, s == 429]", check.Failed, 10, ""},
+		{"a failure that the delay causes", "expect: [sometimes: s == 500, s == 200]", check.Failed, 11, `the outcome of "sometimes s == 500" was missing`},
+		{"an earlier failure", "expect: [sometimes: s == 500, s == 429]", check.Failed, 10, ""},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
@@ -117,17 +117,17 @@ expect: [s == 200, never: limit == 0]`), explore.Options{Schedules: 4})
 	require.Equal(t, 4, r.Exploration.Schedules)
 }
 
-// Both outcomes are forbidden, but only the 503 needs a delay.
+// Both outcomes are forbidden, but only the 500 needs a delay.
 func TestFailureWithoutADelayIsShownWithoutOne(t *testing.T) {
 	skipUnlessRunsAreExact(t)
 	r := run(t, parse(t, idleFollower+", stall: 30s}\nexpect: [s == 429]"), explore.Options{Schedules: 20})
-	require.Equal(t, []string{"200", "503"}, outcomes(r))
+	require.Equal(t, []string{"200", "500"}, outcomes(r))
 	require.Empty(t, delayNotes(r))
 
 	failure := r.Checks[slices.IndexFunc(r.Checks, func(c result.Check) bool { return c.Verdict == check.Failed })]
 	for _, o := range r.Exploration.Outcomes {
 		isDelayed := strings.Contains(strings.Join(clockRows(o), " "), "which delays")
-		require.Equal(t, o.Observed.String() == "s 503", isDelayed)
+		require.Equal(t, o.Observed.String() == "s 500", isDelayed)
 		require.Equal(t, !isDelayed, o.Schedule == failure.Schedule)
 	}
 }

@@ -34,7 +34,7 @@ func (inc *incarnation) searchWithNotes(ctx context.Context, s rest.Searcher, r 
 	if !inc.hasEnded() {
 		inc.m.w.holders.SearchEnded(inc.m.name, r.ID)
 	}
-	inc.noteLostShards(response, err)
+	inc.noteLostShards(&r, response, err)
 	return response, err
 }
 

@@ -67,7 +67,7 @@ explore:
 const drawnFaults = `cluster: {managers: 1, data: 2, coordinators: 1}
 steps:
   - {at: 0s..10s, crash: d1, for: 500ms, id: boom}
-  - {at: 1s, search: long, takes: 5s}
+  - {at: 500ms, search: long, takes: 5500ms}
   - {at: 9s, search: short, takes: 10ms}
   - {at: 12s, crash: d2, for: 1s}
   - {at: 12100ms..12200ms, pause: d2, for: 100ms, id: gc, allow_no_effect: true}

@@ -31,6 +31,7 @@ func TestLatestExamplesStillPass(t *testing.T) {
 	testenv.Slow(t)
 	latest := storedData(t, latestRelease(t))
 	released := filepath.Join(restoreScenarios(t, latest), "scenarios")
+	lostSearches := map[string]string{"failure-returns-the-permit.yaml": "failed", "a-request-is-lost-with-its-stream.yaml": "cut"}
 
 	for _, name := range changedExamples(t, released, filepath.Join(current.Checkout, "scenarios")) {
 		t.Run(name, func(t *testing.T) {
@@ -49,6 +50,10 @@ func TestLatestExamplesStillPass(t *testing.T) {
 				text, err := os.ReadFile(path)
 				require.NoError(t, err)
 				require.NoError(t, os.WriteFile(path, []byte(edit.Replace(string(text))), 0o600))
+			}
+			// These examples of 0.21.0 expect 503 for a search whose shard requests are lost. OpenSearch gives 500.
+			if step, found := lostSearches[filepath.Base(name)]; found && latestRelease(t) == "fce835a1" {
+				args = append(args, "--set", "steps."+step+".expect=500")
 			}
 			out, err := exec.Command(current.Binary, args...).CombinedOutput()
 			require.NoError(t, err, "%s", out)

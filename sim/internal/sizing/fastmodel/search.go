@@ -169,7 +169,7 @@ func (s *search) query() {
 		return
 	}
 	s.failedShards = class.missingShards
-	if len(class.shards) == 0 && class.missingShards > 0 {
+	if class.missingShards > 0 && (len(class.shards) == 0 || !class.allowPartial) {
 		s.end(s.failureStatus())
 		return
 	}
@@ -399,13 +399,13 @@ func (s *search) lacksShards() bool {
 }
 
 // failureStatus returns the HTTP status of a search that fails because of its shards. It is 500 if a shard timed
-// out and partial results are not allowed. Otherwise it is 503 if a shard has no copy left, and 429 if full queues
-// were the only cause.
+// out and partial results are not allowed. Otherwise it is 429 if a full queue has rejected a shard, and 503 if
+// shards without a live copy were the only cause.
 func (s *search) failureStatus() int {
 	if s.failedByTimeout {
 		return rest.StatusOf(wire.TimeExceeded)
 	}
-	if s.class.missingShards > 0 {
+	if s.class.missingShards > 0 && s.failedShards == s.class.missingShards {
 		return rest.StatusOf(wire.ShardNotFound)
 	}
 	return http.StatusTooManyRequests

@@ -105,7 +105,7 @@ explore:
   observe: {status: one.status}
 `, "", "client×2 m1>d1.gossip client fault")
 	requireTrueWords := func() {
-		want := []string{`reaches d1, which is about to respond`, `d1 crashes`, `gets 503`}
+		want := []string{`reaches d1, which is about to respond`, `d1 crashes`, `gets 500`}
 		requireLines(t, describeSchedule(r), want, `gets a response`)
 		requireLines(t, []string{report.Steps(r)}, want, `gets a response`)
 	}
