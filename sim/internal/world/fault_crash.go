@@ -21,6 +21,7 @@ func (w *world) crash(c *scenario.Crash, effect *observer.Effect) error {
 
 	var down []string
 	for _, m := range members {
+		state := m.stateForNotes()
 		closed := m.crash()
 		if closed == nil {
 			down = append(down, m.name)
@@ -34,6 +35,7 @@ func (w *world) crash(c *scenario.Crash, effect *observer.Effect) error {
 		text := "crash of " + m.name
 		if c.Disk == "lost" {
 			m.wantsNewDisk.Store(true)
+			m.recordErasedShards(state)
 			text += ", disk lost"
 		}
 		w.player.StartFault(&player.Fault{Text: text, Type: history.NodeDown.On(m.name), Crashed: m.name, End: func() {

@@ -35,6 +35,7 @@ func (inc *incarnation) searchWithNotes(ctx context.Context, s rest.Searcher, r 
 		inc.m.w.holders.SearchEnded(inc.m.name, r.ID)
 	}
 	inc.noteLostShards(&r, response, err)
+	inc.noteErasedShards(&r, response)
 	return response, err
 }
 

@@ -46,6 +46,7 @@ type scenarioCluster struct {
 	overlaps    overlaps
 	limits      limitLog // limits is empty unless [Options.Keep] is above 0.
 	absences    absences
+	erased      erasedShards
 	lags        *lags.Tracker
 
 	gaveUpNode      atomic.Bool // true once failure detection has declared a running node dead
