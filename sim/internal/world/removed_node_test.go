@@ -81,15 +81,18 @@ expect: [load.web.partial == 3]`)
 	require.Equal(t, check.Passed, r.Verdict, "%v", r.Checks)
 }
 
-// The rule was read in OpenSearch's source. The first two rows were also seen on nodes of 3.10.1.
+// The rule was read in OpenSearch's source. Nodes of 3.10.1 gave these statuses for nodes that die under a search
+// or were removed before it, also for a strict search and without a leader.
 func TestStatusAndBodyOfASearchWithoutItsShards(t *testing.T) {
 	const (
 		noFailures   = `"grouped":true,"failed_shards":[]},"status":503}`
 		disconnected = `"root_cause":[{"type":"node_disconnected_exception"`
 		notConnected = `"root_cause":[{"type":"node_not_connected_exception"`
-		strict       = "?allow_partial_search_results=false"
-		d2Dies       = "{at: 1s, crash: d2}"
-		bothDie      = d2Dies + ", {at: 1s, crash: d1}"
+		rejected     = `"reason":"","phase":"query","grouped":true,"failed_shards":[],"caused_by":{"type":` +
+			`"search_phase_execution_exception","reason":"Search rejected due to missing shards [[logs][1]].`
+		strict  = "?allow_partial_search_results=false"
+		d2Dies  = "{at: 1s, crash: d2}"
+		bothDie = d2Dies + ", {at: 1s, crash: d1}"
 	)
 	for _, row := range []struct {
 		name, before string
@@ -102,7 +105,7 @@ func TestStatusAndBodyOfASearchWithoutItsShards(t *testing.T) {
 		{"all were removed", bothDie, "", "", 503, `"reason":"all shards failed","phase":"query",` + noFailures},
 		{"one was removed, one dies under it", d2Dies, "d1", "", 500, disconnected},
 		{"one dies under a strict search", "", "d2", strict, 500, disconnected},
-		{"one was removed before a strict search", d2Dies, "", strict, 503, "Search rejected due to missing shards [[logs][1]]."},
+		{"one was removed before a strict search", d2Dies, "", strict, 503, rejected},
 		{"paused until their removal", "{at: 9s, pause: d1, for: 2m}, {at: 9s, pause: d2, for: 2m}", "", "", 500, disconnected},
 		{"no leader removes them", "{at: 500ms, crash: m1}, {at: 5s, crash: d1}, {at: 5s, crash: d2}", "", "", 500, notConnected},
 		{"removed before the leader died", bothDie + ", {at: 5s, crash: m1}", "", "", 503, noFailures},
