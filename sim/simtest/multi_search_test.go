@@ -55,15 +55,16 @@ func throttledRates(outcomes ...map[string]int) (perItem [5]float64, onlyFirst f
 	return perItem, onlyFirst / total
 }
 
-// behindAThrottledItem sends the recorded multi-search n times, and counts its outcomes. header is the value of
-// workloadGroupId, if any.
-func behindAThrottledItem(t *testing.T, n int, extraYAML, header string) (map[string]int, result.Check) {
+// behindAThrottledItem sends a multi-search n times, and counts its outcomes. Its first item is throttled, and others
+// items follow. header is the value of workloadGroupId, if any.
+func behindAThrottledItem(t *testing.T, n, others int, extraYAML, header string) (map[string]int, result.Check) {
 	const file = `
 cluster: {managers: 1, data: 1, indices: {logs: {takes: 1ms}, other: {takes: 1ms}}}
 groups: {full: {node_limit: 1}, roomy: {node_limit: 10}}
-rules: {logs: {group: full, indices: [logs]}}
+rules:
+  logs: {group: full, indices: [logs]}
 `
-	body := "{\"index\":\"logs\"}\n{}\n" + strings.Repeat("{\"index\":\"other\"}\n{}\n", 4)
+	body := "{\"index\":\"logs\"}\n{}\n" + strings.Repeat("{\"index\":\"other\"}\n{}\n", others)
 	outcomes := map[string]int{}
 	run := simtest.Run(t, simtest.Options{Scenario: file + extraYAML}, func(c *simtest.Cluster) {
 		holder := c.Search(simtest.Search{Group: "full", Via: "m1", Index: "logs", Takes: time.Minute})
@@ -98,7 +99,7 @@ rules: {logs: {group: full, indices: [logs]}}
 }
 
 func TestItemsInheritAThrottledItemsGroupAtTheRecordedRates(t *testing.T) {
-	outcomes, admission := behindAThrottledItem(t, 600, "", "")
+	outcomes, admission := behindAThrottledItem(t, 600, 4, "", "")
 
 	got, gotOnlyFirst := throttledRates(outcomes)
 	want, wantOnlyFirst := throttledRates(recordedInheritance...)
@@ -110,12 +111,20 @@ func TestItemsInheritAThrottledItemsGroupAtTheRecordedRates(t *testing.T) {
 	require.Contains(t, admission.Message, "an item of a multi-search inherits the group of an item that has ended")
 }
 
+// With the plugin of OpenSearch 3.10.1, the second item got the first one's 429 in 3 of 8 such multi-searches.
+func TestSecondOfTwoItemsCanInheritDespiteItsOwnRule(t *testing.T) {
+	outcomes, _ := behindAThrottledItem(t, 100, 1, "  other: {group: roomy, indices: [other]}", "")
+	t.Log(outcomes)
+	require.Positive(t, outcomes["xx"])
+	require.Positive(t, outcomes["x."])
+}
+
 func TestItemsInheritNothingWithoutTheBugOrWithAHeader(t *testing.T) {
-	outcomes, admission := behindAThrottledItem(t, 20, "switches: {multi_search_tag: own}", "")
+	outcomes, admission := behindAThrottledItem(t, 20, 4, "switches: {multi_search_tag: own}", "")
 	require.Equal(t, map[string]int{"x....": 20}, outcomes)
 	require.Equal(t, check.Passed, admission.Verdict)
 
-	outcomes, admission = behindAThrottledItem(t, 20, "", "roomy")
+	outcomes, admission = behindAThrottledItem(t, 20, 4, "", "roomy")
 	require.Equal(t, map[string]int{".....": 20}, outcomes)
 	require.Equal(t, check.Passed, admission.Verdict)
 }
