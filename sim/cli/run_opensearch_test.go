@@ -42,7 +42,7 @@ func TestOpenSearchThatCannotStartIsAnErrorInReportsForCI(t *testing.T) {
 		code, out, errs := command("run", filepath.Join(dir, "a.yaml"), "--opensearch", dir, "--format", format)
 		require.Equal(t, exitInconclusive, code, errs)
 		require.Equal(t, 1, strings.Count(out, want), out)
-		require.Contains(t, out, "a.yaml on OpenSearch")
+		require.Contains(t, out, "start OpenSearch: compile the plugin")
 	}
 }
 
@@ -59,7 +59,7 @@ func TestUnplayableFilesOfADirectoryAreNamedAsNotRun(t *testing.T) {
 		files, err := readFilesWith(s, paths, &failOnWarning{}, scenario.Read)
 		require.NoError(t, err)
 		notes.Reset()
-		return selectPlayable(s, files, &opensearch.Build{Version: "3.9.0"}, strict)
+		return selectPlayable(s, files, &opensearch.Build{Version: "3.9.0"}, nil, strict)
 	}
 
 	files, err := selected(dir)

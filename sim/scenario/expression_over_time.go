@@ -27,9 +27,15 @@ type Sources struct {
 	History bool
 }
 
+// ReadsVariable reports whether the expression reads a variable such as outcomes. In an expectation beside a request,
+// the fields of the response are variables too.
+func (p *Program) ReadsVariable(name string) bool {
+	return p.inspection.successReads[name] > 0 || p.text.ReadsAllVariables()
+}
+
 // Sources returns what the expression reads, apart from the responses to steps.
 func (p *Program) Sources() Sources {
-	reads := func(name string) bool { return p.inspection.successReads[name] > 0 || p.text.ReadsAllVariables() }
+	reads := p.ReadsVariable
 	return Sources{
 		Loads:    reads("load"),
 		Permits:  reads("permits"),

@@ -27,6 +27,8 @@ type Build struct {
 
 	classPath  string
 	principals bool // true if a search's task can carry a user and roles for the throttle
+	// hidesPermits is true if the build lacks what Permits.java reads, as releases before 3.10 do.
+	hidesPermits bool
 }
 
 // Open finds the jars of a build in dir, which is a folder of jars or an OpenSearch
@@ -74,6 +76,11 @@ func Open(dir string) (*Build, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", server, err)
 	}
+	hasSharedPermits, err := hasClassWith(server, "org/opensearch/wlm/WorkloadGroupService", "sharedThrottleService")
+	if err != nil {
+		return nil, fmt.Errorf("read %s: %w", server, err)
+	}
+	b.hidesPermits = !hasSharedPermits
 	return b, nil
 }
 

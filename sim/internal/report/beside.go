@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/wlmsim/wlmsim/internal/columns"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -45,6 +46,9 @@ func Beside(w io.Writer, simulated, real *result.Result, o Options) error {
 	return b.Flush()
 }
 
+// maxFoundWidth keeps both columns of values on the screen.
+const maxFoundWidth = 32
+
 // foundValue returns the values that an expectation found, without their names. That is enough in a
 // table row that already shows the expectation.
 func foundValue(c *result.Check) string {
@@ -52,7 +56,8 @@ func foundValue(c *result.Check) string {
 }
 
 // found returns a table cell for the check in r that has the same name and line as like. The cell
-// shows the values that the check found, followed by its verdict if it did not pass.
+// shows the values that the check found, followed by its verdict if it did not pass. In place
+// of a long value, such as an error's reason, it shows only the verdict.
 func (p *printer) found(r *result.Result, like *result.Check) string {
 	i := slices.IndexFunc(r.Checks, func(c result.Check) bool { return c.Name == like.Name && c.Line == like.Line })
 	if i < 0 {
@@ -60,6 +65,9 @@ func (p *printer) found(r *result.Result, like *result.Check) string {
 	}
 	c := &r.Checks[i]
 	value := foundValue(c)
+	if columns.Width(value) > maxFoundWidth {
+		value = ""
+	}
 	if c.Verdict == check.Passed {
 		return cmp.Or(value, string(c.Verdict))
 	}

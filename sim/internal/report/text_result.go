@@ -186,6 +186,8 @@ func (p *printer) headlineFields(r *result.Result) []string {
 		return []string{seed, profile, "live " + took, searches(r.Searches)}
 	case r.SimulatedSeconds == 0 && r.Searches.Sent == 0: // The run could not start, so it has no searches to report.
 		return []string{seed, profile, took}
+	case r.SimulatedSeconds == 0: // The run was on real OpenSearch nodes.
+		return []string{seed, profile, took, searches(r.Searches)}
 	}
 	return []string{seed, profile, seconds(r.SimulatedSeconds) + " simulated " + took, searches(r.Searches)}
 }

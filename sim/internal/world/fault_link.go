@@ -2,7 +2,6 @@ package world
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -22,9 +21,9 @@ func (w *world) link(l *scenario.Link, effect *observer.Effect) error {
 	if err != nil {
 		return err
 	}
-	fault := &linkFault{links: linksBetween(sides, l.OneWay), values: w.local.linkFaults(&l.Network), stepValues: l.Network, effect: effect, areRemote: w.areRemote}
+	fault := &linkFault{links: player.LinksBetween(sides, l.OneWay), values: w.local.linkFaults(&l.Network), stepValues: l.Network, effect: effect, areRemote: w.areRemote}
 	if len(fault.links) == 0 {
-		effect.Miss("rest is empty, since every node is on another side")
+		effect.Miss(player.EmptyRest)
 	} else {
 		effect.Miss("no message crossed these links while it was in force, or other faults overrode it")
 	}
@@ -53,26 +52,6 @@ func (simulatedNetwork) link(w *world, l *scenario.Link, sides [][]string, fault
 func (w *world) areRemote(a, b string) bool {
 	one, other := w.member(a), w.member(b)
 	return one != nil && other != nil && one.cluster != other.cluster
-}
-
-// linksBetween returns every (sender, receiver) pair of nodes that are on different sides. Each
-// side is a list of node names. If oneWay is true, the sender's side must come before the
-// receiver's in sides.
-func linksBetween(sides [][]string, oneWay bool) map[[2]string]bool {
-	links := map[[2]string]bool{}
-	for i, a := range sides {
-		for j, b := range sides {
-			if i == j || oneWay && j < i {
-				continue
-			}
-			for _, from := range a {
-				for _, to := range b {
-					links[[2]string{from, to}] = true
-				}
-			}
-		}
-	}
-	return links
 }
 
 // linkFaultType describes the loss and latency in n for the invariant checks, which then tolerate
@@ -121,47 +100,19 @@ func (w *world) partition(l *scenario.Link, sides [][]string) (text string, heal
 	return text, heal, nil
 }
 
-// sides returns the node names on each side of a network fault. A scenario may write "leader",
-// which means the current leader, and "rest", which means all nodes that are on no other side.
+// sides returns the node names on each side of a network fault.
 func (w *world) sides(sides []scenario.Side) ([][]string, error) {
-	var named []string
-	lists := make([][]string, len(sides))
-	for i, s := range sides {
-		names := s.Nodes
-		if s.Word != "" && s.Word != scenario.Rest {
-			names = []string{s.Word}
+	namesOf := func(members []*member) (names []string) {
+		for _, m := range members {
+			names = append(names, m.name)
 		}
-		for _, name := range names {
-			m, err := w.resolveOnSide(name)
-			if err != nil {
-				return nil, err
-			}
-			twice := slices.IndexFunc(m, func(one *member) bool { return slices.Contains(named, one.name) })
-			// A node must not be on two sides. Earlier releases allowed one exception, which stays: a file
-			// may put a bucket's owner on one side, and the alias of the owner's remote cluster on a later
-			// side. That is only rejected if the owner is the first node of that cluster.
-			if twice == 0 || twice > 0 && w.remoteNamed(name) == nil {
-				return nil, errors.New(m[twice].name + " is currently the leader or the owner, so it is on two sides")
-			}
-			for _, member := range m {
-				named = append(named, member.name)
-				lists[i] = append(lists[i], member.name)
-			}
-		}
+		return names
 	}
-
-	// "rest" comes last, because it depends on all other sides.
-	for i, s := range sides {
-		if s.Word != scenario.Rest {
-			continue
-		}
-		for _, m := range w.everyMember() {
-			if !slices.Contains(named, m.name) && !slices.Contains(lists[i], m.name) {
-				lists[i] = append(lists[i], m.name)
-			}
-		}
+	resolve := func(word string) ([]string, error) {
+		members, err := w.resolveOnSide(word)
+		return namesOf(members), err
 	}
-	return lists, nil
+	return player.ResolveSides(w.file, sides, namesOf(w.everyMember()), resolve)
 }
 
 // resolveOnSide is [world.resolve] for a side of a network fault. There, "data" means the local data

@@ -102,7 +102,7 @@ expect:
 	require.NoError(t, response.Body.Close())
 
 	nodes["d1"] = awaitingGroup(t, c.Members[1], "new")
-	played, err := world.Play(ctx, f, nodes, world.Options{})
+	played, err := world.Play(ctx, f, world.External{URLs: nodes}, world.Options{})
 	require.NoError(t, err)
 	require.Equal(t, expectationsOf(simulated), expectationsOf(played))
 	require.Equal(t, simulated.Groups["new"], played.Groups["new"])

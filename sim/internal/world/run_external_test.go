@@ -29,7 +29,7 @@ steps: [{at: 0s, search: s, expect: 200}]
 expect: [stats.d1.DEFAULT_WORKLOAD_GROUP.total_throttled == 0]`))
 	require.NoError(t, err)
 
-	r, err := world.Play(t.Context(), f, map[string]string{"m1": node.URL, "d1": node.URL}, world.Options{})
+	r, err := world.Play(t.Context(), f, world.External{URLs: map[string]string{"m1": node.URL, "d1": node.URL}}, world.Options{})
 	require.NoError(t, err)
 	require.Len(t, r.Checks, 2)
 	require.ElementsMatch(t, []check.Verdict{check.Passed, check.Inconclusive},

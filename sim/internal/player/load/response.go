@@ -9,6 +9,7 @@ import (
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
 	"github.com/wlmsim/wlmsim/sim/internal/outcome"
+	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
@@ -96,6 +97,12 @@ func ResponseTo(err error) Response {
 		root = failure{string(first.Kind), first.Reason}
 	}
 	return responseOf(status, failure{kind, reason}, root)
+}
+
+// OutcomeOf returns the outcome of a step's search, as far as its status and its error tell. A 429 from a shard has no
+// known cause, since the step does not keep the errors of shards.
+func OutcomeOf(a scenario.Answer) outcome.Outcome {
+	return responseOf(a.Status, failure(a.Error), failure{}).Outcome()
 }
 
 // failure is an error in a response.

@@ -92,17 +92,22 @@ func watchUnderLoad(
 		return nil, nil, err
 	}
 	f = f.Filled()
-	c, nodes, err := opensearch.StartFor(ctx, f, jars)
+	jvm, err := opensearch.Launch(ctx, jars)
 	if err != nil {
 		return nil, nil, err
 	}
-	defer c.Stop()
+	defer jvm.Stop()
+	c, err := jvm.StartFor(ctx, f)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer c.Stop(ctx)
 
-	if _, err := c.Do(ctx, 0, http.MethodPut, "/orders-v2/_alias/orders", ""); err != nil {
+	if _, err := c.Do(ctx, "m1", http.MethodPut, "/orders-v2/_alias/orders", ""); err != nil {
 		return nil, nil, err
 	}
 	const logEverySearch = `{"transient": {"cluster.search.request.slowlog.threshold.trace": "0ms"}}`
-	if _, err := c.Do(ctx, 0, http.MethodPut, "/_cluster/settings", logEverySearch); err != nil {
+	if _, err := c.Do(ctx, "m1", http.MethodPut, "/_cluster/settings", logEverySearch); err != nil {
 		return nil, nil, err
 	}
 	f.Load[len(f.Load)-1].Index = "orders"
@@ -110,9 +115,9 @@ func watchUnderLoad(
 	var watching sync.WaitGroup
 	var watchErr error
 	watching.Go(func() {
-		seen, watchErr = importer.Watch(ctx, importer.Login{URL: c.URLs[0]}, length, func(time.Duration) {})
+		seen, watchErr = importer.Watch(ctx, importer.Login{URL: c.URLs["m1"]}, length, func(time.Duration) {})
 	})
-	played, err = world.Play(ctx, f, nodes, world.Options{})
+	played, err = c.Play(ctx, f, world.Options{})
 	watching.Wait()
 	return seen, played, errors.Join(err, watchErr)
 }

@@ -114,11 +114,17 @@ func main() {
 }
 
 func measure(ctx context.Context, setups []setup, dir string, runs int, length time.Duration, picture string) error {
+	jvm, err := opensearch.Launch(ctx, dir)
+	if err != nil {
+		return err
+	}
+	defer jvm.Stop()
+
 	fmt.Println("| Setup | Searches/s | Median (ms) | p90 (ms) | Failed (%) | Partial (%) |")
 	fmt.Println("|---|--:|--:|--:|--:|--:|")
 	total := &score{}
 	for i, s := range setups {
-		panels, err := s.measure(ctx, total, dir, runs, length)
+		panels, err := s.measure(ctx, total, jvm, runs, length)
 		if err == nil && i == 0 && picture != "" {
 			err = writePicture(picture, panels)
 		}
@@ -130,20 +136,20 @@ func measure(ctx context.Context, setups []setup, dir string, runs int, length t
 	return nil
 }
 
-func (s *setup) measure(ctx context.Context, total *score, dir string, runs int, length time.Duration) ([]panel, error) {
+func (s *setup) measure(ctx context.Context, total *score, jvm *opensearch.JVM, runs int, length time.Duration) ([]panel, error) {
 	panels := []panel{{title: "Median latency", unit: " ms"}, {title: "Rejected searches", unit: "%"}}
 	first, err := s.file(slices.Max(s.rates), length)
 	if err != nil {
 		return nil, err
 	}
-	c, nodes, err := opensearch.StartFor(ctx, first.Filled(), dir)
+	c, err := jvm.StartFor(ctx, first.Filled())
 	if err != nil {
 		return nil, err
 	}
-	defer c.Stop()
+	defer c.Stop(ctx)
 
 	for range 3 { // Warm up, so that the JVM has compiled its hot code.
-		if _, err := world.Play(ctx, first.Filled(), nodes, world.Options{}); err != nil {
+		if _, err := c.Play(ctx, first.Filled(), world.Options{}); err != nil {
 			return nil, err
 		}
 	}
@@ -156,7 +162,7 @@ func (s *setup) measure(ctx context.Context, total *score, dir string, runs int,
 
 		var measured, simulated []result.Searches
 		for seed := range uint64(runs) {
-			r, err := world.Play(ctx, f.Filled(), nodes, world.Options{Seed: &seed})
+			r, err := c.Play(ctx, f.Filled(), world.Options{Seed: &seed})
 			if err != nil {
 				return nil, err
 			}

@@ -48,12 +48,17 @@ func run(ctx context.Context, dir string, record bool) error {
 		return err
 	}
 
-	cluster, err := opensearch.Start(ctx, opensearch.Config{Dir: dir})
+	jvm, err := opensearch.Launch(ctx, dir)
 	if err != nil {
 		return err
 	}
-	defer cluster.Stop()
-	played, err := responses.Play(ctx, cluster.URLs[0], requests, responses.LateCounts)
+	defer jvm.Stop()
+	cluster, err := jvm.Start(ctx, opensearch.Config{})
+	if err != nil {
+		return err
+	}
+	defer cluster.Stop(ctx)
+	played, err := responses.Play(ctx, cluster.URLs["m1"], requests, responses.LateCounts)
 	if err != nil {
 		return err
 	}

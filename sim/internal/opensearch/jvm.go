@@ -24,28 +24,29 @@ const stopTimeout = 10 * time.Second
 // JVM is a Java process that runs the nodes of one cluster after another. A cluster starts and responds several
 // times faster in a process that has run one before, because the classes are loaded and compiled.
 type JVM struct {
-	build   *Build
-	process *exec.Cmd
-	input   io.WriteCloser // the process's standard input; closing it makes the process exit
-	output  output
-	exited  chan struct{} // closed when the process has ended
-	folder  string
-	numbers atomic.Int64 // This counts the commands.
-	isWarm  bool
+	build    *Build
+	jars     string // the directory of the build, as the user wrote it
+	process  *exec.Cmd
+	input    io.WriteCloser // the process's standard input; closing it makes the process exit
+	output   output
+	exited   chan struct{} // closed when the process has ended
+	dir      string        // a temporary directory for the classes and the nodes' data
+	commands atomic.Int64  // the number of commands sent
 }
 
-// Launch compiles the plugin against the jars in dir, and starts a Java process without nodes.
-func Launch(ctx context.Context, dir string) (*JVM, error) {
-	build, buildErr := Open(dir)
+// Launch compiles the plugin against the jars in a directory that [Open] accepts, and starts a Java process without
+// nodes.
+func Launch(ctx context.Context, jars string) (*JVM, error) {
+	build, buildErr := Open(jars)
 	jdk, jdkErr := FindJDK()
 	if err := errors.Join(buildErr, jdkErr); err != nil {
 		return nil, err
 	}
-	folder, err := os.MkdirTemp("", "wlmsim-real-")
+	dir, err := os.MkdirTemp("", "wlmsim-real-")
 	if err != nil {
 		return nil, err
 	}
-	j := &JVM{build: build, folder: folder, exited: make(chan struct{})}
+	j := &JVM{build: build, jars: jars, dir: dir, exited: make(chan struct{})}
 	if err := j.launch(ctx, jdk); err != nil {
 		return nil, errors.Join(err, j.Stop())
 	}
@@ -53,20 +54,22 @@ func Launch(ctx context.Context, dir string) (*JVM, error) {
 }
 
 func (j *JVM) launch(ctx context.Context, jdk string) error {
-	classes, err := compile(ctx, j.folder, jdk, j.build.classPath)
+	classes, err := compile(ctx, j.dir, jdk, j.build.classPath)
 	if err != nil {
 		return err
 	}
 
 	process := exec.Command(tool(jdk, "java"),
-		"-Xmx1g",
+		"-Xmx2g",
+		"-XX:+UseZGC", // The pauses of the default collector would stall all nodes at once.
+		"-XX:+ExitOnOutOfMemoryError",
 		"-XX:TieredStopAtLevel=1", // The optimizing compiler would compete with the nodes for the processors.
 		"-Dopensearch.set.netty.runtime.available.processors=false", // Nodes that start together would race to set it.
 		"--enable-native-access=ALL-UNNAMED",
 		"-Dorg.apache.logging.log4j.level=WARN",
-		"-Djava.io.tmpdir="+j.folder,
+		"-Djava.io.tmpdir="+j.dir,
 		"-cp", classes+string(os.PathListSeparator)+j.build.classPath,
-		"Nodes", j.folder,
+		"Nodes", j.dir,
 	)
 	process.Stdout, process.Stderr = &j.output, &j.output
 	if j.input, err = process.StdinPipe(); err != nil {
@@ -86,7 +89,7 @@ func (j *JVM) launch(ctx context.Context, jdk string) error {
 
 // command sends a command that Nodes.java describes, and returns the words of its reply after "ok".
 func (j *JVM) command(ctx context.Context, fields ...string) ([]string, error) {
-	number, reply := strconv.FormatInt(j.numbers.Add(1), 10), make(chan string, 1)
+	number, reply := strconv.FormatInt(j.commands.Add(1), 10), make(chan string, 1)
 	j.output.replies.Store(number, reply)
 	_, _ = io.WriteString(j.input, number+"\t"+strings.Join(fields, "\t")+"\n") // It fails only if the process has ended.
 
@@ -132,5 +135,5 @@ func (j *JVM) Stop() error {
 			<-j.exited
 		}
 	}
-	return os.RemoveAll(j.folder)
+	return os.RemoveAll(j.dir)
 }

@@ -1,0 +1,96 @@
+package opensearch
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/outcome"
+	"github.com/wlmsim/wlmsim/sim/internal/player/load"
+	"github.com/wlmsim/wlmsim/sim/internal/world"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// StallCheck is the name of the inconclusive check that a real run gets if its nodes have stalled.
+const StallCheck = "stall"
+
+// ownerTimeout is how long a coordinator waits for a shared permit. A stall of that length causes 429s by itself.
+const ownerTimeout = 200 * time.Millisecond
+
+// doubts returns an inconclusive check for each reason to distrust the verdict of a run on real nodes.
+func doubts(simulated, real *result.Result, m machine) (all []check.Result) {
+	doubt := func(name, message string) {
+		all = append(all, check.Result{Name: name, Verdict: check.Inconclusive, Message: message})
+	}
+
+	// A slightly slow machine is common, and fails an expectation far more often than it makes one pass.
+	const advice = ", which may have decided the expectations. Run the file again on an idle machine"
+	hasFailed := real.Verdict == check.Failed
+	switch {
+	case m.stall >= ownerTimeout, hasFailed && m.stall >= world.NotableStall:
+		doubt(StallCheck, fmt.Sprintf("the real nodes stalled for up to %v%s, or with fewer nodes and lighter loads",
+			m.stall.Round(time.Millisecond), advice))
+	case hasFailed && m.wasCrowded:
+		doubt(StallCheck, "other processes kept the CPUs busy, and so slowed the real nodes"+advice)
+	}
+	for _, s := range searchesOf(simulated, real) {
+		if s.differInCause() {
+			doubt("causes", fmt.Sprintf("%s got 429s for another cause on real nodes (%s) than in the simulation (%s). "+
+				"If an idle machine gives the same, the scenario does not show on OpenSearch what it shows in wlmsim",
+				s.name, s.real.ListCauses(), cmp.Or(s.simulated.ListCauses(), "none")))
+			break
+		}
+	}
+	return all
+}
+
+// comparedSearches has the outcomes of the same searches in both runs.
+type comparedSearches struct {
+	name            string // such as `load "burst"`
+	simulated, real outcome.Counts
+}
+
+// searchesOf returns the searches of each load and each step, and then those of the whole run. The last entry covers
+// the steps that are repeated, for which a result has only the last response.
+func searchesOf(simulated, real *result.Result) (all []comparedSearches) {
+	for _, name := range slices.Sorted(maps.Keys(real.Loads)) {
+		all = append(all, comparedSearches{fmt.Sprintf("load %q", name), outcome.Of(simulated.Loads[name]), outcome.Of(real.Loads[name])})
+	}
+	for _, id := range slices.Sorted(maps.Keys(real.Answers)) {
+		all = append(all, comparedSearches{fmt.Sprintf("search %q", id), outcomesOf(simulated.Answers[id]), outcomesOf(real.Answers[id])})
+	}
+	return append(all, comparedSearches{"the searches", outcome.Of(simulated.Searches), outcome.Of(real.Searches)})
+}
+
+// outcomesOf counts the searches in the response to a step.
+func outcomesOf(response any) (c outcome.Counts) {
+	switch r := response.(type) {
+	case scenario.SearchAnswer:
+		c.By[load.OutcomeOf(r.Answer)]++
+	case scenario.MultiAnswer:
+		for _, item := range r.Items {
+			c.By[load.OutcomeOf(item.Answer)]++
+		}
+	}
+	return c
+}
+
+// differInCause reports whether real nodes gave a 429 for a cause that the simulation did not have.
+//
+// A full limit does not count if the simulation had no 429 at all. Whether a limit fills is what a scenario asks, so
+// its expectations decide that.
+func (s comparedSearches) differInCause() bool {
+	m := &outcome.Metrics
+	for _, cause := range s.real.NonZero(outcome.Causes()) {
+		isFullLimit := cause.In([]outcome.Metric{m.NodeLimit, m.SharedLimit})
+		isLeftToExpectations := isFullLimit && m.Status429.Of(s.simulated) == 0
+		if cause.Of(s.simulated) == 0 && !isLeftToExpectations {
+			return true
+		}
+	}
+	return false
+}
