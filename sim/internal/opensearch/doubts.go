@@ -15,8 +15,11 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// StallCheck is the name of the inconclusive check that a real run gets if its nodes have stalled.
-const StallCheck = "stall"
+// These are the names of the checks that make a real run inconclusive.
+const (
+	StallCheck  = "stall"  // The nodes stalled, or other processes slowed them.
+	CausesCheck = "causes" // The nodes gave a 429 for another cause than the simulation did.
+)
 
 // ownerTimeout is how long a coordinator waits for a shared permit. A stall of that length causes 429s by itself.
 const ownerTimeout = 200 * time.Millisecond
@@ -39,7 +42,7 @@ func doubts(simulated, real *result.Result, m machine) (all []check.Result) {
 	}
 	for _, s := range searchesOf(simulated, real) {
 		if s.differInCause() {
-			doubt("causes", fmt.Sprintf("%s got 429s for another cause on real nodes (%s) than in the simulation (%s). "+
+			doubt(CausesCheck, fmt.Sprintf("%s got 429s for another cause on real nodes (%s) than in the simulation (%s). "+
 				"If an idle machine gives the same, the scenario does not show on OpenSearch what it shows in wlmsim",
 				s.name, s.real.ListCauses(), cmp.Or(s.simulated.ListCauses(), "none")))
 			break

@@ -25,8 +25,9 @@ type Build struct {
 	// Throttles reports whether its workload groups can have a node_limit.
 	Throttles bool
 
-	classPath  string
-	principals bool // true if a search's task can carry a user and roles for the throttle
+	classPath string
+	// lacksPrincipals is true if a search's task cannot carry a user and roles for the throttle.
+	lacksPrincipals bool
 	// hidesPermits is true if the build lacks what Permits.java reads, as releases before 3.10 do.
 	hidesPermits bool
 }
@@ -72,15 +73,15 @@ func Open(dir string) (*Build, error) {
 	if b.Throttles, err = hasClassWith(server, "org/opensearch/wlm/", "node_limit"); err != nil {
 		return nil, fmt.Errorf("read %s: %w", server, err)
 	}
-	b.principals, err = hasClassWith(server, "org/opensearch/wlm/WorkloadGroupTask", "setThrottlePrincipal")
+	hasPrincipals, err := hasClassWith(server, "org/opensearch/wlm/WorkloadGroupTask", "setThrottlePrincipal")
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", server, err)
 	}
-	hasSharedPermits, err := hasClassWith(server, "org/opensearch/wlm/WorkloadGroupService", "sharedThrottleService")
+	hasSharedPermits, err := hasClassWith(server, "org/opensearch/wlm/", "sharedThrottleService")
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", server, err)
 	}
-	b.hidesPermits = !hasSharedPermits
+	b.lacksPrincipals, b.hidesPermits = !hasPrincipals, !hasSharedPermits
 	return b, nil
 }
 

@@ -14,7 +14,7 @@ const warmUpText = `
 cluster: {managers: 1, data: 2, workers: 2, queue: 2, indices: {logs: {shards: 2, replicas: 1}}}
 groups: {g: {resource_limits: {cpu: 1}}}
 load:
-  single: {group: g, user: ann, clients: 4, think: 20ms, for: 3s}
+  single: {group: g, user: ann, clients: 4, think: 20ms, via: m1, for: 3s}
   multi: {group: g, user: bob, clients: 1, think: 200ms, searches: 2, for: 3s}
   full: {burst: 20, from: 1500ms, takes: 50ms}
 steps:

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
-
-	"github.com/wlmsim/wlmsim/internal/tcpresend"
 )
 
 // connection joins the socket that a port has accepted to the one that it has opened to its node.
@@ -43,7 +41,7 @@ var signature = regexp.MustCompile(Signature(`([a-z0-9]+)`))
 
 // copy copies one direction of a connection, and then drops the connection. Like TCP, it keeps the bytes in order,
 // and a blocked link delivers them when it opens. The end of the connection waits for the link too. Bytes are lost
-// only if their sender has closed its socket, and a partition has outlasted [tcpresend.AfterClose].
+// only if their sender has closed its socket, and a partition has outlasted the last retransmission.
 func (n *Network) copy(c *connection, from, to *end) {
 	chunks := make(chan chunk, maxChunks)
 	n.goroutines.Go(func() { n.read(c, from, to, chunks) })
@@ -55,7 +53,7 @@ func (n *Network) copy(c *connection, from, to *end) {
 		case <-c.dropped:
 		}
 		healed := n.awaitLink(c, from, to)
-		if from.isClosed.Load() && healed.Sub(next.due) > tcpresend.AfterClose {
+		if from.isClosed.Load() && healed.Sub(next.due) > n.lastResend {
 			isLost = true
 		}
 		if !isLost {

@@ -5,11 +5,14 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/wlmsim/wlmsim/internal/tcpresend"
 )
 
 // Network has the relays of one cluster, and the faults that are in force between its nodes.
 type Network struct {
 	goroutines sync.WaitGroup
+	lastResend time.Duration // This is [tcpresend.AfterClose], which tests shorten.
 
 	mu          sync.Mutex
 	changed     *sync.Cond // This is signaled whenever a field below, or a port's target, changes.
@@ -31,7 +34,7 @@ type fault struct {
 
 // NewNetwork returns a network without relays.
 func NewNetwork() *Network {
-	n := &Network{connections: map[*connection]bool{}}
+	n := &Network{lastResend: tcpresend.AfterClose, connections: map[*connection]bool{}}
 	n.changed = sync.NewCond(&n.mu)
 	return n
 }
