@@ -42,7 +42,7 @@ func TestOpenSearchThatCannotStartIsAnErrorInReportsForCI(t *testing.T) {
 		code, out, errs := command("run", filepath.Join(dir, "a.yaml"), "--opensearch", dir, "--format", format)
 		require.Equal(t, exitInconclusive, code, errs)
 		require.Equal(t, 1, strings.Count(out, want), out)
-		require.Contains(t, out, "start OpenSearch: compile the plugin")
+		require.Contains(t, out, "a.yaml on OpenSearch")
 	}
 }
 

@@ -17,36 +17,40 @@ import (
 
 // These are the names of the checks that make a real run inconclusive.
 const (
-	StallCheck  = "stall"  // The nodes stalled, or other processes slowed them.
-	CausesCheck = "causes" // The nodes gave a 429 for another cause than the simulation did.
+	StallCheck   = "stall"   // The nodes stalled, or other processes slowed them.
+	CausesCheck  = "causes"  // The nodes gave a 429 for another cause than the simulation did.
+	HarnessCheck = "harness" // A step or the end of the run could not be played as in the simulation.
 )
 
 // ownerTimeout is how long a coordinator waits for a shared permit. A stall of that length causes 429s by itself.
 const ownerTimeout = 200 * time.Millisecond
 
 // doubts returns an inconclusive check for each reason to distrust the verdict of a run on real nodes.
-func doubts(simulated, real *result.Result, m machine) (all []check.Result) {
+// unlikeSimulation has the messages of [Cluster.doubt].
+func doubts(simulated, real *result.Result, m machine, unlikeSimulation []string) (all []check.Result) {
 	doubt := func(name, message string) {
 		all = append(all, check.Result{Name: name, Verdict: check.Inconclusive, Message: message})
 	}
+	for _, why := range unlikeSimulation {
+		doubt(HarnessCheck, why)
+	}
+	searches := searchesOf(simulated, real)
+	if i := slices.IndexFunc(searches, comparedSearches.differInCause); i >= 0 {
+		s := searches[i]
+		doubt(CausesCheck, fmt.Sprintf("%s got 429s for another cause on real nodes (%s) than in the simulation (%s). "+
+			"If an idle machine gives the same, the scenario does not show on OpenSearch what it shows in wlmsim",
+			s.name, s.real.ListCauses(), cmp.Or(s.simulated.ListCauses(), "none")))
+	}
 
-	// A slightly slow machine is common, and fails an expectation far more often than it makes one pass.
+	// A slightly slow machine is common, and spoils a run far more often than it makes one pass.
 	const advice = ", which may have decided the expectations. Run the file again on an idle machine"
-	hasFailed := real.Verdict == check.Failed
+	isSpoiled := real.Verdict != check.Passed || all != nil
 	switch {
-	case m.stall >= ownerTimeout, hasFailed && m.stall >= world.NotableStall:
+	case m.stall >= ownerTimeout, isSpoiled && m.stall >= world.NotableStall:
 		doubt(StallCheck, fmt.Sprintf("the real nodes stalled for up to %v%s, or with fewer nodes and lighter loads",
 			m.stall.Round(time.Millisecond), advice))
-	case hasFailed && m.wasCrowded:
+	case isSpoiled && m.wasCrowded:
 		doubt(StallCheck, "other processes kept the CPUs busy, and so slowed the real nodes"+advice)
-	}
-	for _, s := range searchesOf(simulated, real) {
-		if s.differInCause() {
-			doubt(CausesCheck, fmt.Sprintf("%s got 429s for another cause on real nodes (%s) than in the simulation (%s). "+
-				"If an idle machine gives the same, the scenario does not show on OpenSearch what it shows in wlmsim",
-				s.name, s.real.ListCauses(), cmp.Or(s.simulated.ListCauses(), "none")))
-			break
-		}
 	}
 	return all
 }

@@ -63,7 +63,7 @@ func TestRealRunIsInconclusiveIfTheMachineMayHaveDecidedIt(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			real := simulate(t, c.real)
-			real.Doubt(doubts(simulate(t, c.simulated), real, c.machine)...)
+			real.Doubt(doubts(simulate(t, c.simulated), real, c.machine, nil)...)
 			require.Equal(t, c.want, real.Verdict, real.Summary)
 			require.Contains(t, real.Summary, c.says)
 		})

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -29,9 +30,9 @@ type JVM struct {
 	process  *exec.Cmd
 	input    io.WriteCloser // the process's standard input; closing it makes the process exit
 	output   output
-	exited   chan struct{} // closed when the process has ended
-	dir      string        // a temporary directory for the classes and the nodes' data
-	commands atomic.Int64  // the number of commands sent
+	running  context.Context // This ends when the process has ended.
+	dir      string          // a temporary directory for the classes and the nodes' data
+	commands atomic.Int64    // the number of commands sent
 }
 
 // Launch compiles the plugin against the jars in a directory that [Open] accepts, and starts a Java process without
@@ -46,7 +47,7 @@ func Launch(ctx context.Context, jars string) (*JVM, error) {
 	if err != nil {
 		return nil, err
 	}
-	j := &JVM{build: build, jars: jars, dir: dir, exited: make(chan struct{})}
+	j := &JVM{build: build, jars: jars, dir: dir}
 	if err := j.launch(ctx, jdk); err != nil {
 		return nil, errors.Join(err, j.Stop())
 	}
@@ -78,17 +79,24 @@ func (j *JVM) launch(ctx context.Context, jdk string) error {
 	if err := process.Start(); err != nil {
 		return err
 	}
-	j.process = process
+	running, exited := context.WithCancel(context.Background())
+	j.process, j.running = process, running
 	go func() {
 		// Drop the error, because the process's log says more than its exit code.
 		_ = process.Wait()
-		close(j.exited)
+		exited()
 	}()
 	return nil
 }
 
+// HasExited reports whether the process has ended, as it does when it runs out of memory.
+func (j *JVM) HasExited() bool { return j.running.Err() != nil }
+
 // command sends a command that Nodes.java describes, and returns the words of its reply after "ok".
 func (j *JVM) command(ctx context.Context, fields ...string) ([]string, error) {
+	if i := slices.IndexFunc(fields, func(field string) bool { return strings.ContainsAny(field, "\t\r\n") }); i >= 0 {
+		return nil, fmt.Errorf("cannot pass %q to OpenSearch: remove its tabs and line breaks", fields[i])
+	}
 	number, reply := strconv.FormatInt(j.commands.Add(1), 10), make(chan string, 1)
 	j.output.replies.Store(number, reply)
 	_, _ = io.WriteString(j.input, number+"\t"+strings.Join(fields, "\t")+"\n") // It fails only if the process has ended.
@@ -99,7 +107,7 @@ func (j *JVM) command(ctx context.Context, fields ...string) ([]string, error) {
 			return nil, errors.New(why)
 		}
 		return strings.Fields(text)[1:], nil
-	case <-j.exited:
+	case <-j.running.Done():
 		return nil, fmt.Errorf("OpenSearch has exited; last log lines:\n%s", j.output.end())
 	case <-ctx.Done():
 		return nil, ctx.Err()
@@ -129,10 +137,10 @@ func (j *JVM) Stop() error {
 	if j.process != nil {
 		_ = j.input.Close() // fails only if the process has ended
 		select {
-		case <-j.exited:
+		case <-j.running.Done():
 		case <-time.After(stopTimeout):
 			_ = j.process.Process.Kill()
-			<-j.exited
+			<-j.running.Done()
 		}
 	}
 	return os.RemoveAll(j.dir)

@@ -3,6 +3,7 @@ package opensearch
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -18,48 +19,61 @@ const (
 	leadPollInterval = 20 * time.Millisecond
 )
 
-// lead makes the leader hand over to the named manager, or to any other. OpenSearch has no request for that, but a
-// leader without a vote steps down. So lead takes the votes of the other managers away for a moment.
-func (b *backend) lead(to string) error {
-	_, before := b.Newest()
-	if before.Leader == "" {
-		return errors.New("there is currently no leader")
-	}
-	if before.Leader == to {
-		return nil
-	}
-	excluded := []string{before.Leader}
-	if to != scenario.Any {
+const votingExclusions = "/_cluster/voting_config_exclusions"
+
+// startLead starts a "lead" step, without waiting for its end. OpenSearch has no request for that, but a leader
+// without a vote steps down. So the step takes the votes of the unwanted managers away for a moment.
+func (b *backend) startLead(a *scenario.Action) {
+	_, state := b.Newest()
+	excluded := []string{state.Leader}
+	switch to := a.Lead.Node; {
+	case state.Leader == "":
+		b.player.Observer.EffectKnown(a, errors.New("there is currently no leader"))
+		return
+	case state.Leader == to:
+		b.player.Observer.EffectKnown(a, nil)
+		return
+	case to != scenario.Any:
 		excluded = slices.DeleteFunc(b.player.File().NodesWith(cluster.Manager), func(name string) bool { return name == to })
 	}
 
-	const exclusions = "/_cluster/voting_config_exclusions"
-	ctx, cancel := context.WithTimeout(b.player.Context(), leadTimeout)
-	defer cancel()
-	leader := before.Leader
-	_, err := b.cluster.Do(ctx, leader, http.MethodPost, exclusions+"?node_names="+strings.Join(excluded, ","), "")
-	if err == nil {
-		leader, err = b.awaitLeaderBut(ctx, excluded)
-	}
-
-	// Give the votes back even after a failure, since the exclusion may have taken effect.
-	if err != nil {
-		leader = before.Leader
-	}
-	_, restoreErr := b.cluster.Do(b.player.Context(), leader, http.MethodDelete, exclusions+"?wait_for_removal=false", "")
-	return errors.Join(err, restoreErr)
+	b.transfers.Add(1)
+	b.player.Clients.Go(func() {
+		defer b.transfers.Add(-1)
+		leader, err := b.transfer(state.Leader, excluded)
+		b.player.Observer.EffectKnown(a, err)
+		if err := b.restoreVotes(leader); err != nil { // Do that after a failure too, which may have come late.
+			b.cluster.doubt(fmt.Sprintf("after the step %q, not all managers got their votes back: %v", a, err))
+		}
+	})
 }
 
-// awaitLeaderBut waits for a leader that is not among the excluded nodes, and returns its name.
-func (b *backend) awaitLeaderBut(ctx context.Context, excluded []string) (string, error) {
-	for {
-		if _, now := b.Newest(); now.Leader != "" && !slices.Contains(excluded, now.Leader) {
-			return now.Leader, nil
-		}
-		select {
-		case <-time.After(leadPollInterval):
-		case <-ctx.Done():
-			return "", errors.New("no other manager was elected in time")
-		}
+// transfer excludes some managers from voting, and waits until another leads. It returns that leader, or the earlier
+// one if it fails.
+func (b *backend) transfer(earlier string, excluded []string) (leader string, err error) {
+	ctx, cancel := context.WithTimeout(b.player.Context(), leadTimeout)
+	defer cancel()
+	if _, err := b.cluster.Do(ctx, earlier, http.MethodPost, votingExclusions+"?node_names="+strings.Join(excluded, ","), ""); err != nil {
+		return earlier, err
 	}
+	isElected := func() bool {
+		_, state := b.Newest()
+		leader = state.Leader
+		return leader != "" && !slices.Contains(excluded, leader)
+	}
+	if !poll(ctx, leadPollInterval, isElected) {
+		return earlier, errors.New("no other manager was elected in time")
+	}
+	return leader, nil
+}
+
+// restoreVotes ends all exclusions, and waits until the leader has changed the voting configuration accordingly.
+func (b *backend) restoreVotes(leader string) error {
+	ctx, cancel := context.WithTimeout(b.player.Context(), leadTimeout)
+	defer cancel()
+	if _, err := b.cluster.Do(ctx, leader, http.MethodDelete, votingExclusions+"?wait_for_removal=false", ""); err != nil {
+		return err
+	}
+	_, err := b.cluster.Do(ctx, leader, http.MethodGet, "/_cluster/health?wait_for_events=languid", "")
+	return err
 }

@@ -17,7 +17,7 @@ type connection struct {
 // end is one end of a connection.
 type end struct {
 	socket   net.Conn
-	node     string // "" for a client; guarded by the network's mutex
+	node     string // or [Client]; guarded by the network's mutex
 	isClosed atomic.Bool
 }
 

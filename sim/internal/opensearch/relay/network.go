@@ -21,6 +21,9 @@ type Network struct {
 	faults      []*fault // oldest first
 }
 
+// Client stands for all clients in [Links].
+const Client = ""
+
 // Links is a set of links. A link is the path from one node to another, in that direction only.
 type Links map[[2]string]bool
 

@@ -32,8 +32,8 @@ type agreement string
 
 const (
 	agrees       agreement = "agrees"
-	listed       agreement = "listed" // It disagrees only in listed checks.
-	inconclusive agreement = "inconclusive"
+	listed       agreement = "listed"       // It disagrees only in listed checks.
+	inconclusive agreement = "inconclusive" // The machine was too slow to tell.
 	disagrees    agreement = "disagrees"
 )
 
@@ -45,11 +45,13 @@ func (k knownDifferences) judge(p pair) agreement {
 		return agrees
 	}
 
-	hasListed, hasOther := false, false
+	var hasStalled, hasListed, hasOther bool
 	for _, c := range p.real.Checks {
 		isUnmet := c.Verdict == check.Failed || c.Verdict == check.Inconclusive
 		switch {
-		case !isUnmet, c.Name == opensearch.StallCheck: // A stall cannot be the cause of what is listed.
+		case !isUnmet:
+		case c.Name == opensearch.StallCheck:
+			hasStalled = true
 		case slices.Contains(k[filepath.ToSlash(p.real.File)].Checks, c.Name):
 			hasListed = true
 		default:
@@ -57,9 +59,9 @@ func (k knownDifferences) judge(p pair) agreement {
 		}
 	}
 	switch {
-	case hasListed && !hasOther:
+	case hasListed && !hasOther: // Even after a stall, since an idle machine would give no better result.
 		return listed
-	case p.real.Verdict == check.Inconclusive:
+	case hasStalled:
 		return inconclusive
 	}
 	return disagrees

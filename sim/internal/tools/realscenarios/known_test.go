@@ -40,7 +40,7 @@ func TestOnlyListedChecksMayDisagree(t *testing.T) {
 		{pair{passed, resultOf(check.Inconclusive, opensearch.StallCheck, "listed")}, "listed: 1", false},
 		{pair{passed, resultOf(check.Failed, "listed", "other")}, "disagree: 1", true},
 		{pair{passed, resultOf(check.Inconclusive, opensearch.StallCheck)}, "inconclusive: 1", true},
-		{pair{passed, resultOf(check.Inconclusive, "causes", "listed")}, "inconclusive: 1", true},
+		{pair{passed, resultOf(check.Inconclusive, opensearch.CausesCheck, "listed")}, "disagree: 1", true},
 		{pair{resultOf(check.Failed, "listed"), passed}, "in the simulation", true},
 	} {
 		var text strings.Builder
@@ -74,7 +74,7 @@ func TestListedDifferencesNameChecksOfPlayableExamples(t *testing.T) {
 		require.NoError(t, err)
 		r, err := world.Run(f, world.Options{})
 		require.NoError(t, err)
-		names := []string{opensearch.CausesCheck}
+		names := []string{opensearch.CausesCheck, opensearch.HarnessCheck}
 		for _, c := range r.Checks {
 			names = append(names, c.Name)
 		}
