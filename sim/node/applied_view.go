@@ -64,3 +64,11 @@ func (n *Node) saveView() {
 		return led
 	})
 }
+
+// saveViewAfterLag is called after each applied version. It saves the changes of the members that came while the
+// applier lagged. Losing the leader would otherwise undo them.
+func (n *Node) saveViewAfterLag() {
+	if n.CaughtUp() && !n.applierLags() { // Gossip may not have started before the node catches up.
+		n.saveView()
+	}
+}

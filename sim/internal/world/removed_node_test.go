@@ -177,3 +177,18 @@ steps:
 	require.NoError(t, err)
 	require.Equal(t, check.Passed, r.Verdict, "%v", r.Checks)
 }
+
+func TestMemberThatJoinedDuringALagStaysWithoutALeader(t *testing.T) {
+	r := run(t, `
+cluster: {managers: 1, data: 2}
+groups: {g: {node_limit: 1}}
+steps:
+  - {at: 2s, crash: d2, for: 4s}
+  - {at: 4s, delay: applier.notify, node: d1, for: 8s}
+  - {at: 5s, put_group: g, node_limit: 2, via: m1}
+  - {at: 11s, expect: state.d1.members == 2}
+  - {at: 15s, expect: state.d1.members == 3}
+  - {at: 20s, crash: m1}
+  - {at: 30s, expect: state.d1.members == 3}`)
+	require.Equal(t, check.Passed, r.Verdict, "%v", r.Checks)
+}
