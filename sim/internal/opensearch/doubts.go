@@ -10,7 +10,6 @@ import (
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 	"github.com/wlmsim/wlmsim/sim/internal/player/load"
-	"github.com/wlmsim/wlmsim/sim/internal/world"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -22,8 +21,12 @@ const (
 	HarnessCheck = "harness" // A step or the end of the run could not be played as in the simulation.
 )
 
-// ownerTimeout is how long a coordinator waits for a shared permit. A stall of that length causes 429s by itself.
-const ownerTimeout = 200 * time.Millisecond
+const (
+	// ownerTimeout is how long a coordinator waits for a shared permit. A stall of that length causes 429s by itself.
+	ownerTimeout = 200 * time.Millisecond
+	// notableStall is long enough to be a plausible cause of a failure.
+	notableStall = ownerTimeout / 4
+)
 
 // doubts returns an inconclusive check for each reason to distrust the verdict of a run on real nodes.
 // unlikeSimulation has the messages of [Cluster.doubt].
@@ -46,7 +49,7 @@ func doubts(simulated, real *result.Result, m machine, unlikeSimulation []string
 	const advice = ", which may have decided the expectations. Run the file again on an idle machine"
 	isSpoiled := real.Verdict != check.Passed || all != nil
 	switch {
-	case m.stall >= ownerTimeout, isSpoiled && m.stall >= world.NotableStall:
+	case m.stall >= ownerTimeout, isSpoiled && m.stall >= notableStall:
 		doubt(StallCheck, fmt.Sprintf("the real nodes stalled for up to %v%s, or with fewer nodes and lighter loads",
 			m.stall.Round(time.Millisecond), advice))
 	case isSpoiled && m.wasCrowded:

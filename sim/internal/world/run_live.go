@@ -26,7 +26,7 @@ func RunLive(ctx context.Context, f *scenario.File, o Options) (*result.Result, 
 // executeLive executes the run on the wall clock. Meanwhile it measures how late timers fire, so
 // that a failed expectation can mention that the machine was overloaded.
 func (w *world) executeLive(r *result.Result) error {
-	longestStall := WatchStalls(func() {})
+	longestStall := watchStalls()
 	err := w.execute(r)
 	noteStall(r, longestStall())
 	r.SimulatedSeconds = 0
@@ -56,14 +56,14 @@ func skipTimedInvariant(checks []check.Result) {
 	}
 }
 
-// NotableStall is how late a timer must fire for an overloaded machine to be a plausible cause of a
+// notableStall is how late a timer must fire for an overloaded machine to be a plausible cause of a
 // failure. It is a quarter of the timeout that applies when a node requests a shared permit from another node.
-const NotableStall = 50 * time.Millisecond
+const notableStall = 50 * time.Millisecond
 
-// WatchStalls starts to measure how late timers fire. It calls ping after each timer, and counts that time as
-// lateness too. The returned function stops the measurement and returns the longest delay.
-func WatchStalls(ping func()) (stop func() time.Duration) {
-	const interval = NotableStall / 2
+// watchStalls starts to measure how late timers fire. The returned function stops the measurement
+// and returns the longest delay.
+func watchStalls() (stop func() time.Duration) {
+	const interval = notableStall / 2
 	worst := make(chan time.Duration)
 	go func() {
 		var longest time.Duration
@@ -71,7 +71,6 @@ func WatchStalls(ping func()) (stop func() time.Duration) {
 			began := time.Now()
 			select {
 			case <-time.After(interval):
-				ping()
 				longest = max(longest, time.Since(began)-interval)
 			case worst <- longest:
 				return
@@ -85,7 +84,7 @@ func WatchStalls(ping func()) (stop func() time.Duration) {
 // machine may have caused the failure.
 func noteStall(r *result.Result, stall time.Duration) {
 	for i, c := range r.Checks {
-		if stall >= NotableStall && c.Verdict == check.Failed && c.FromScenario() {
+		if stall >= notableStall && c.Verdict == check.Failed && c.FromScenario() {
 			r.Checks[i].Message += fmt.Sprintf(" (this machine was busy: timers fired up to %v late)",
 				stall.Round(time.Millisecond))
 		}

@@ -48,9 +48,11 @@ func (n *Network) copy(c *connection, from, to *end) {
 
 	isLost := false
 	for next := range chunks {
-		select {
-		case <-time.After(time.Until(next.due)):
-		case <-c.dropped:
+		if latency := time.Until(next.due); latency > 0 {
+			select {
+			case <-time.After(latency):
+			case <-c.dropped:
+			}
 		}
 		healed := n.awaitLink(c, from, to)
 		if from.isClosed.Load() && healed.Sub(next.due) > n.lastResend {
@@ -73,7 +75,7 @@ func (n *Network) read(c *connection, from, to *end, chunks chan<- chunk) {
 			n.identifyCaller(c, buffer[:size])
 		}
 		from.isClosed.Store(err != nil)
-		chunks <- chunk{slices.Clone(buffer[:size]), time.Now().Add(n.latency(from, to))}
+		chunks <- chunk{slices.Clone(buffer[:size]), n.recordWrite(from, to)}
 	}
 }
 

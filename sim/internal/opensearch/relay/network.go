@@ -19,6 +19,8 @@ type Network struct {
 	ports       []*Port
 	connections map[*connection]bool
 	faults      []*fault // oldest first
+	// clientTraffic has the times at which bytes passed from or to a client, at most one in each trafficResolution.
+	clientTraffic []time.Time
 }
 
 // Client stands for all clients in [Links].
@@ -112,16 +114,32 @@ func (n *Network) Close() {
 	n.goroutines.Wait()
 }
 
-// latency draws the latency of one write.
-func (n *Network) latency(from, to *end) time.Duration {
+const trafficResolution = 10 * time.Millisecond
+
+// HadClientTraffic reports whether bytes passed from or to a client in a period.
+func (n *Network) HadClientTraffic(from, to time.Time) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	i, _ := slices.BinarySearchFunc(n.clientTraffic, from.Add(-trafficResolution), time.Time.Compare)
+	return i < len(n.clientTraffic) && !n.clientTraffic[i].After(to)
+}
+
+// recordWrite notes that one end has written, and returns when its bytes are due at the other end.
+func (n *Network) recordWrite(from, to *end) (due time.Time) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	now, last := time.Now(), len(n.clientTraffic)-1
+	isRecorded := last >= 0 && now.Sub(n.clientTraffic[last]) < trafficResolution
+	if (from.node == Client || to.node == Client) && !isRecorded {
+		n.clientTraffic = append(n.clientTraffic, now)
+	}
+
 	for _, f := range slices.Backward(n.faults) {
 		if !f.isPartition && f.links[[2]string{from.node, to.node}] {
-			return f.shortest + rand.N(f.longest-f.shortest+1)
+			return now.Add(f.shortest + rand.N(f.longest-f.shortest+1))
 		}
 	}
-	return 0
+	return now
 }
 
 // awaitLink waits until nothing blocks one direction of a connection, or until the connection is dropped. It returns

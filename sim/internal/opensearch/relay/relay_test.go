@@ -214,3 +214,18 @@ func TestNewestLatencyApplies(t *testing.T) {
 	p.send(a, "late") // Closing the network must not wait for it.
 	p.requireSilence(b)
 }
+
+func TestOnlyClientsCountAsClientTraffic(t *testing.T) {
+	p := newPair(t)
+	began := time.Now()
+	a, b := p.connect()
+	p.send(b, "back")
+	p.requireText(a, "back")
+	require.False(t, p.network.HadClientTraffic(began, time.Now()))
+
+	_, served := p.dial("GET /")
+	p.requireText(served, "GET /")
+	require.True(t, p.network.HadClientTraffic(began, time.Now()))
+	require.False(t, p.network.HadClientTraffic(began.Add(-time.Hour), began))
+	require.False(t, p.network.HadClientTraffic(time.Now().Add(time.Second), time.Now().Add(time.Hour)))
+}

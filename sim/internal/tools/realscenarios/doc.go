@@ -4,7 +4,7 @@
 //	realscenarios [-jobs N] [-report FILE] WLMSIM JARS DIRECTORY
 //
 // An example agrees if it passes both in the simulator and on real nodes. The report has both results of each
-// example, side by side.
+// try, side by side.
 //
 // The examples take an hour of real time in all, but mostly wait. So several "wlmsim run --opensearch" commands run at
 // once. They can stall each other, which makes a run inconclusive. Such an example is played again with fewer

@@ -26,14 +26,14 @@ import (
 )
 
 // startSeconds is roughly how long a cluster takes to start and stop. It serves only to balance the jobs.
-const startSeconds = 8
+const startSeconds = 4
 
-// maxDefaultJobs bounds the memory, since each job has a Java process of over 1 GiB.
-const maxDefaultJobs = 8
+// maxDefaultJobs bounds the memory, since each job has a Java process of up to 3 GiB.
+const maxDefaultJobs = 6
 
 func main() {
 	log.SetFlags(0)
-	jobs := flag.Int("jobs", min(2*runtime.NumCPU(), maxDefaultJobs), "number of examples that play at once")
+	jobs := flag.Int("jobs", min(3*runtime.NumCPU(), maxDefaultJobs), "number of examples that play at once")
 	reportPath := flag.String("report", os.DevNull, "write the results, side by side, to this file")
 	flag.Parse()
 	if flag.NArg() != 3 || *jobs < 1 {
@@ -67,7 +67,8 @@ func run(ctx context.Context, c command, dir string, jobs int, reportPath string
 		return err
 	}
 
-	played := map[string]pair{}
+	var all []pair
+	played := map[string]pair{} // the last try of each example
 	for _, jobs := range []int{jobs, (jobs + 1) / 2, 1} {
 		if len(pending) == 0 {
 			break
@@ -85,14 +86,15 @@ func run(ctx context.Context, c command, dir string, jobs int, reportPath string
 				pending = append(pending, p.simulated)
 			}
 		}
+		all = append(all, pairs...)
+		if err := writeReport(reportPath, all); err != nil {
+			return err
+		}
 	}
 
 	var pairs []pair
 	for _, path := range slices.Sorted(maps.Keys(played)) {
 		pairs = append(pairs, played[path])
-	}
-	if err := writeReport(reportPath, pairs); err != nil {
-		return err
 	}
 	fmt.Printf("%d of %d examples can play on OpenSearch %s; that took %v\n",
 		len(pairs), total, build.Version, time.Since(began).Round(time.Second))
@@ -121,8 +123,7 @@ func playableIn(dir string, build *opensearch.Build) (paths []string, total int,
 	return paths, total, err
 }
 
-// balance splits the files of simulated runs into at most jobs lists that take about equally long. Each list begins
-// with its longest file.
+// balance splits the files of simulated runs into at most jobs lists that take about equally long.
 func balance(simulated []*result.Result, jobs int) [][]string {
 	longestFirst := slices.SortedStableFunc(slices.Values(simulated), func(a, b *result.Result) int {
 		return cmp.Compare(b.SimulatedSeconds, a.SimulatedSeconds)
@@ -133,6 +134,10 @@ func balance(simulated []*result.Result, jobs int) [][]string {
 		i := slices.Index(seconds, slices.Min(seconds))
 		lists[i] = append(lists[i], r.File)
 		seconds[i] += startSeconds + r.SimulatedSeconds
+	}
+	// Short files need the most CPU time, for starting their clusters. So half of the jobs play those first.
+	for i := 1; i < len(lists); i += 2 {
+		slices.Reverse(lists[i])
 	}
 	return lists
 }
