@@ -130,10 +130,13 @@ func TestLeaderStopsWaitingForAStuckFollowerEarly(t *testing.T) {
 		{"leadership is transferred", func(tc *testCluster, leader, _ string) {
 			require.NoError(tc.t, tc.nodes[leader].TransferLeadership(tc.t.Context(), ""))
 		}, time.Second, false, cluster.OutcomeUnknown},
-		{"the leader is partitioned", func(tc *testCluster, leader, _ string) {
-			_, err := tc.net.Partition([]string{leader}, slices.DeleteFunc(slices.Clone(tc.names), func(n string) bool { return n == leader }))
+		{"a partitioned leader hears of its successor", func(tc *testCluster, leader, _ string) {
+			cut, err := tc.net.Partition([]string{leader}, slices.DeleteFunc(slices.Clone(tc.names), func(n string) bool { return n == leader }))
 			require.NoError(tc.t, err)
-		}, 35 * time.Second, false, cluster.OutcomeUnknown},
+			time.Sleep(45 * time.Second)
+			require.False(tc.t, tc.hasPublishedGroup(leader, "late"), "it has stepped down, but is still cut off")
+			cut.Heal()
+		}, 70 * time.Second, false, cluster.OutcomeUnknown},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			configure := func(c *node.Config) {

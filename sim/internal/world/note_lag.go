@@ -24,6 +24,10 @@ type applyingUpdate struct {
 	pauses int // This many "pause" steps had affected the node when the update began.
 }
 
+// forget stops watching the current update. It is for a deposed leader, which may hold that update back for the
+// whole publish timeout. OpenSearch's leader does the same, and is not removed for lagging.
+func (l *lagWatch) forget() { l.applying.Store(nil) }
+
 // watchLag tracks when this node begins and finishes applying a cluster state. It is called at each [probe.Step]
 // (a named point in its code) that the node reaches.
 func (inc *incarnation) watchLag(step probe.Step) {

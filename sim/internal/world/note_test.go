@@ -60,6 +60,19 @@ steps: [`+row.faults+`, {at: 2s, put_group: g, via: m1, expect: status > 0}]`, "
 	}
 }
 
+// The deposed leader waits for over 120 s, but no member lags for that long.
+func TestLeaderThatIsCutOffIsNoLaggingNode(t *testing.T) {
+	testenv.Slow(t)
+	requireNote(t, `
+cluster: {managers: 3, data: 1, settings: {cluster.publish.timeout: 3m}}
+steps:
+  - {at: 500ms, lead: m1}
+  - {at: 5s, delay: applier.received, node: d1, for: 10s}
+  - {at: 5s, put_group: g, node_limit: 1, via: m2, expect: 503}
+  - {at: 8s, link: [m1, rest], loss: 1, for: 125s}
+  - {at: 150s, expect: state.m1.groups.g.node_limit == 1}`, "OpenSearch would remove it", false)
+}
+
 func TestNoteWhenOpenSearchWouldRebuildACopy(t *testing.T) {
 	testenv.Slow(t)
 	for _, row := range []struct {

@@ -15,14 +15,16 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// partitionUpgrades has the changelog's upgrade steps for the examples of 0.21.0 that expect a partition to stop
-// more than it does on real nodes.
+// partitionUpgrades has the changelog's upgrade steps for the examples of 0.21.0 that expect a partition to have
+// other effects than on real nodes.
 var partitionUpgrades = map[string]*strings.Replacer{
 	// A partition of 40 s loses no release. The two searches that follow it must wait for the longer one.
 	"a-lost-release-refuses-until-the-owner-asks.yaml": strings.NewReplacer(
 		"for: 40s", "for: 65s", "at: 1m,", "at: 90s,", "at: 55s,", "at: 85s,"),
 	// A one-way partition does not block the opposite direction.
 	"an-answer-behind-a-one-way-cut-is-dropped.yaml": strings.NewReplacer("one_way: true, ", ""),
+	// A leader that is cut off applies its pending state only after the partition.
+	"a-manager-that-is-cut-off-stops-waiting.yaml": strings.NewReplacer("at: 45s,", "at: 75s,"),
 }
 
 // Users keep copies of the examples, so editing an example must not hide that its released form now fails.

@@ -171,7 +171,7 @@ var breakingChanges = map[string]string{
 	"throttle/a-scroll-ends-with-its-keep-alive.yaml":              "steps.first.scroll=2m",
 	"throttle/success-returns-the-permit.yaml":                     "load.chain.clients=2",
 	"3.10/a-dead-node-ends-the-managers-wait.yaml":                 "steps.3.at=25s",
-	"3.10/a-manager-that-is-cut-off-stops-waiting.yaml":            "switches.publication=leader_first",
+	"3.10/a-manager-that-is-cut-off-keeps-waiting.yaml":            "switches.publication=leader_first",
 	"3.10/a-nested-search-is-exempt.yaml":                          "switches.nested=charged",
 	"remote/a-tagged-search-escapes-remote-limits.yaml":            "remotes.far.groups.analytics.node_limit=2",
 }
