@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -167,4 +168,26 @@ func TestAShardThatCannotLoadItsHitsIsMissing(t *testing.T) {
 	var failure *coordinator.SearchError
 	require.ErrorAs(t, w.search(t.Context(), r).err, &failure)
 	require.Equal(t, []string{"fetch", coordinator.PartialFailure}, []string{failure.Phase, failure.Reason})
+}
+
+// The invariant clients_isolated seeks a cause for each failure that is marked so.
+func TestFailureSaysThatItsNodeWasRemoved(t *testing.T) {
+	var removed atomic.Bool
+	config := coordinator.Config{Removed: func(node string) bool { return node == "d2" && removed.Load() }}
+	inBubble(t, options{config: config}, func(t *testing.T, w *tracedWorld) {
+		first := requireCompleted(t, w.search(t.Context(), coordinator.Request{Scroll: time.Minute, Size: 1}))
+		removed.Store(true)
+
+		page := requireCompleted(t, w.search(t.Context(), coordinator.Request{ScrollID: first.ScrollID}))
+		var strict *coordinator.SearchError
+		require.ErrorAs(t, w.search(t.Context(), coordinator.Request{AllowPartial: new(false)}).err, &strict)
+
+		for _, failures := range [][]coordinator.ShardFailure{page.Shards.Failures, strict.Failures} {
+			require.NotEmpty(t, failures)
+			for _, f := range failures {
+				require.Equal(t, "d2", f.Node)
+				require.True(t, f.NodeRemoved)
+			}
+		}
+	})
 }

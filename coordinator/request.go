@@ -162,4 +162,7 @@ type ShardFailure struct {
 	// removed, were still starting, or did not match the preference. OpenSearch counts such a shard neither as
 	// successful nor as failed.
 	Unavailable bool `json:"unavailable,omitzero"`
+	// NodeRemoved is true if the coordinator sent no request for the shard, because it took Node for removed from the
+	// cluster. The error's kind does not show that, since it has other causes too.
+	NodeRemoved bool `json:"-"`
 }
