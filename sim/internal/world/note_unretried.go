@@ -11,6 +11,10 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
+const restartStatusesReason = "Status 0 means no response. " +
+	"A search gets 500 if it loses all its shards, and 503 from a starting node. " +
+	"Without a replica, retry.wait must also outlast the restart"
+
 // unretriedNotes returns a note for each load that lost searches without a response, although its retry or its
 // balancer suggests that it would survive the loss of a node.
 func unretriedNotes(f *scenario.File, loads map[string]result.Searches) (notes []result.Warning) {
@@ -30,17 +34,17 @@ func unretriedNotes(f *scenario.File, loads map[string]result.Searches) (notes [
 		}
 
 		subject := fmt.Sprintf("load %q did not retry", l.Name)
-		message := fmt.Sprintf("%s %s that got no response. %s. Status 0 means no response, and a starting node returns 503",
-			subject, english.CountWithCommas(lost, "search"), advice)
+		message := fmt.Sprintf("%s %s that got no response. %s. %s",
+			subject, english.CountWithCommas(lost, "search"), advice, restartStatusesReason)
 		notes = append(notes, result.Warning{Line: f.Line("load." + l.Name), Message: message, Subject: subject})
 	}
 	return notes
 }
 
 // withRestartStatuses adds the statuses that a client gets from a restarting node, and returns the list as a
-// scenario writes it, such as "[0, 429, 503]".
+// scenario writes it, such as "[0, 429, 500, 503]".
 func withRestartStatuses(statuses []int) string {
-	all := append([]int{0, http.StatusServiceUnavailable}, statuses...)
+	all := append([]int{0, http.StatusInternalServerError, http.StatusServiceUnavailable}, statuses...)
 	slices.Sort(all)
 	return strings.ReplaceAll(fmt.Sprint(slices.Compact(all)), " ", ", ")
 }

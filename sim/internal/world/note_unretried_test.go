@@ -35,9 +35,9 @@ func TestAdviceOnRetriesCuresARollingRestart(t *testing.T) {
 	testenv.Slow(t)
 	advised := regexp.MustCompile(`set retry\.statuses to (\[.*\])\.|add (retry: \{.*\})\.`)
 	for _, row := range []struct{ keys, want string }{
-		{"via: balancer, retry: {attempts: 3}", "[0, 429, 503]"},
-		{"via: all, retry: {attempts: 3, statuses: [503, 502]}", "[0, 502, 503]"},
-		{"via: balancer", "retry: {attempts: 3, statuses: [0, 503]}"},
+		{"via: balancer, retry: {attempts: 3}", "[0, 429, 500, 503]"},
+		{"via: all, retry: {attempts: 3, statuses: [503, 502]}", "[0, 500, 502, 503]"},
+		{"via: balancer", "retry: {attempts: 3, statuses: [0, 500, 503]}"},
 	} {
 		for _, detection := range []string{"fast", "opensearch"} {
 			t.Run(row.keys+", "+detection, func(t *testing.T) {
@@ -62,6 +62,23 @@ func TestAdviceOnRetriesCuresARollingRestart(t *testing.T) {
 			})
 		}
 	}
+}
+
+// While the only copy of a shard is down, the other nodes respond with 500.
+func TestAdviceOnRetriesCuresTheRestartOfAnOnlyCopy(t *testing.T) {
+	testenv.Slow(t)
+	const file = `cluster: {nodes: 3, indices: {logs: {shards: 1}}}
+load:
+  web: {rate: 20/s, for: 10s, via: balancer, retry: {attempts: 3, wait: 2s, statuses: %s}}
+steps: [{at: 2s, crash: m1, for: 1s}]
+expect: [%s]`
+	passesWithSeeds(t, fmt.Sprintf(file, "[0, 503]", "load.web.failed > 0"))
+
+	notes := retryNotes(run(t, fmt.Sprintf(file, "[429]", "load.web.failed > 0")))
+	require.Len(t, notes, 1)
+	advice := regexp.MustCompile(`set retry\.statuses to (\[.*\])\.`).FindStringSubmatch(notes[0].Message)
+	require.NotNil(t, advice, notes[0].Message)
+	passesWithSeeds(t, fmt.Sprintf(file, advice[1], "load.web.failed == 0"))
 }
 
 func TestNoNoteOnRetries(t *testing.T) {
