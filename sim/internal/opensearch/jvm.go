@@ -62,7 +62,8 @@ func (j *JVM) launch(ctx context.Context, jdk string) error {
 
 	process := exec.Command(tool(jdk, "java"),
 		"-Xmx2g",
-		"-XX:+UseZGC", // The pauses of the default collector would stall all nodes at once.
+		"-XX:+UseG1GC",
+		"-XX:MaxGCPauseMillis=20", // A pause stalls all nodes at once.
 		"-XX:+ExitOnOutOfMemoryError",
 		"-XX:TieredStopAtLevel=1", // The optimizing compiler would compete with the nodes for the processors.
 		"-Dopensearch.set.netty.runtime.available.processors=false", // Nodes that start together would race to set it.

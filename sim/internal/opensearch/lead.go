@@ -27,6 +27,9 @@ func (b *backend) startLead(a *scenario.Action) {
 	_, state := b.Newest()
 	excluded := []string{state.Leader}
 	switch to := a.Lead.Node; {
+	case b.isTransferring.Load():
+		b.player.Observer.EffectKnown(a, errors.New("another transfer was under way"))
+		return
 	case state.Leader == "":
 		b.player.Observer.EffectKnown(a, errors.New("there is currently no leader"))
 		return
@@ -37,9 +40,9 @@ func (b *backend) startLead(a *scenario.Action) {
 		excluded = slices.DeleteFunc(b.player.File().NodesWith(cluster.Manager), func(name string) bool { return name == to })
 	}
 
-	b.transfers.Add(1)
+	b.isTransferring.Store(true)
 	b.player.Clients.Go(func() {
-		defer b.transfers.Add(-1)
+		defer b.isTransferring.Store(false)
 		leader, err := b.transfer(state.Leader, excluded)
 		b.player.Observer.EffectKnown(a, err)
 		if err := b.restoreVotes(leader); err != nil { // Do that after a failure too, which may have come late.

@@ -28,7 +28,7 @@ import (
 // startSeconds is roughly how long a cluster takes to start and stop. It serves only to balance the jobs.
 const startSeconds = 4
 
-// maxDefaultJobs bounds the memory, since each job has a Java process of up to 3 GiB.
+// maxDefaultJobs bounds the memory, since each job has a Java process of up to 2.5 GiB.
 const maxDefaultJobs = 6
 
 func main() {
