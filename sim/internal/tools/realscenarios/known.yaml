@@ -6,7 +6,7 @@ scenarios/regression/a-far-node-never-returns.yaml:
   cause: >-
     Discovery is not modelled. It gives up on a peer after a handshake of 1 s, so real nodes do not rejoin over
     520 ms each way.
-  checks: []
+  checks: ["expect search late: 200", "expect state.m1.members == 2"]
 
 scenarios/3.10/an-update-is-validated-where-it-arrives.yaml:
   cause: >-
