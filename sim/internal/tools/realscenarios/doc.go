@@ -8,5 +8,6 @@
 //
 // The examples take an hour of real time in all, but mostly wait. So several "wlmsim run --opensearch" commands run at
 // once. They can stall each other, which makes a run inconclusive. Such an example is played again with fewer
-// commands, and finally alone. The command names it each time. Any other result is final.
+// commands, and finally up to twice alone. The command names it each time. Any other result is final. Examples with
+// heavy loads play alone from the start.
 package main

@@ -17,6 +17,7 @@ import (
 	"runtime"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/internal/opensearch"
@@ -27,6 +28,9 @@ import (
 
 // startSeconds is roughly how long a cluster takes to start and stop. It serves only to balance the jobs.
 const startSeconds = 4
+
+// heavyRate is the number of requests per second from which an example needs the machine for itself.
+const heavyRate = 100
 
 // maxDefaultJobs bounds the memory, since each job has a Java process of up to 2.5 GiB.
 const maxDefaultJobs = 6
@@ -40,7 +44,7 @@ func main() {
 		log.Fatal("usage: realscenarios [-jobs N] [-report FILE] WLMSIM JARS DIRECTORY")
 	}
 
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	err := run(ctx, command{wlmsim: flag.Arg(0), jars: flag.Arg(1)}, flag.Arg(2), *jobs, *reportPath)
 	stop()
 	if err != nil {
@@ -62,16 +66,27 @@ func run(ctx context.Context, c command, dir string, jobs int, reportPath string
 	if err != nil {
 		return err
 	}
-	pending, err := c.run(ctx, paths)
+	simulated, err := c.run(ctx, paths)
 	if err != nil {
 		return err
+	}
+	var pending, heavy []*result.Result
+	for _, r := range simulated {
+		if float64(r.Searches.Sent+r.Searches.Retried429) > heavyRate*r.SimulatedSeconds {
+			heavy = append(heavy, r)
+		} else {
+			pending = append(pending, r)
+		}
 	}
 
 	var all []pair
 	played := map[string]pair{} // the last try of each example
-	for _, jobs := range []int{jobs, (jobs + 1) / 2, 1} {
+	for round, jobs := range []int{jobs, (jobs + 1) / 2, 1, 1} {
+		if round == 2 {
+			pending = append(pending, heavy...)
+		}
 		if len(pending) == 0 {
-			break
+			continue
 		}
 		log.Printf("after %v: playing %d examples, %d at once", time.Since(began).Round(time.Second), len(pending), jobs)
 		pairs, err := c.playAll(ctx, balance(pending, jobs))
@@ -180,7 +195,7 @@ func (c command) playAll(ctx context.Context, lists [][]string) (pairs []pair, e
 func (c command) run(ctx context.Context, paths []string, flags ...string) ([]*result.Result, error) {
 	process := exec.CommandContext(ctx, c.wlmsim, slices.Concat([]string{"run", "--format", "json"}, flags, paths)...)
 	var stderr bytes.Buffer
-	process.Stderr = &stderr
+	process.Stderr, process.SysProcAttr = &stderr, ownSession()
 	stdout, runErr := process.Output() // A failed or inconclusive run is an error here too.
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
