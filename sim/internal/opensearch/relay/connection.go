@@ -17,9 +17,14 @@ type connection struct {
 // end is one end of a connection.
 type end struct {
 	socket   net.Conn
-	node     string // or [Client]; guarded by the network's mutex
 	isClosed atomic.Bool
+
+	// The network's mutex guards these fields.
+	isKnown bool   // false for a caller that has written nothing yet
+	node    string // a node, or [Client]
 }
+
+func (e *end) isClient() bool { return e.isKnown && e.node == Client }
 
 // chunk has the bytes of one read.
 type chunk struct {
@@ -71,7 +76,7 @@ func (n *Network) read(c *connection, from, to *end, chunks chan<- chunk) {
 	buffer := make([]byte, maxChunkSize)
 	for isFirst := from == c.ends[0]; !from.isClosed.Load(); isFirst = false {
 		size, err := from.socket.Read(buffer)
-		if isFirst {
+		if isFirst && size > 0 {
 			n.identifyCaller(c, buffer[:size])
 		}
 		from.isClosed.Store(err != nil)
@@ -82,14 +87,14 @@ func (n *Network) read(c *connection, from, to *end, chunks chan<- chunk) {
 // identifyCaller reads the caller's name from the first bytes of a connection. It drops the connection if that node
 // has been killed, since such a node still runs until it has shut down.
 func (n *Network) identifyCaller(c *connection, first []byte) {
-	match := signature.FindSubmatch(first)
-	if match == nil {
-		return
+	node := Client
+	if match := signature.FindSubmatch(first); match != nil {
+		node = string(match[1])
 	}
-	node := string(match[1])
 	n.update(func() {
-		c.ends[0].node = node
-		if !slices.ContainsFunc(n.ports, func(p *Port) bool { return p.node == node && p.listener != nil }) {
+		c.ends[0].node, c.ends[0].isKnown = node, true
+		isUp := slices.ContainsFunc(n.ports, func(p *Port) bool { return p.node == node && p.listener != nil })
+		if node != Client && !isUp {
 			n.dropLocked(c)
 		}
 	})

@@ -37,6 +37,23 @@ type fault struct {
 	shortest, longest time.Duration
 }
 
+// covers reports whether the fault's links include one direction of a connection.
+//
+// OpenSearch opens several connections to each peer, and writes nothing on most of them until it needs them. The
+// caller of such a connection is unknown, so any link from its other end counts. Otherwise the end of a killed
+// node's idle connection would tell its peers through a partition.
+func (f *fault) covers(from, to *end) bool {
+	if to.isKnown {
+		return f.links[[2]string{from.node, to.node}]
+	}
+	for link := range f.links {
+		if link[0] == from.node {
+			return true
+		}
+	}
+	return false
+}
+
 // NewNetwork returns a network without relays.
 func NewNetwork() *Network {
 	n := &Network{lastResend: tcpresend.AfterClose, connections: map[*connection]bool{}}
@@ -130,12 +147,12 @@ func (n *Network) recordWrite(from, to *end) (due time.Time) {
 	defer n.mu.Unlock()
 	now, last := time.Now(), len(n.clientTraffic)-1
 	isRecorded := last >= 0 && now.Sub(n.clientTraffic[last]) < trafficResolution
-	if (from.node == Client || to.node == Client) && !isRecorded {
+	if (from.isClient() || to.isClient()) && !isRecorded {
 		n.clientTraffic = append(n.clientTraffic, now)
 	}
 
 	for _, f := range slices.Backward(n.faults) {
-		if !f.isPartition && f.links[[2]string{from.node, to.node}] {
+		if !f.isPartition && f.covers(from, to) {
 			return now.Add(f.shortest + rand.N(f.longest-f.shortest+1))
 		}
 	}
@@ -146,7 +163,7 @@ func (n *Network) recordWrite(from, to *end) (due time.Time) {
 // when the last partition that it has waited for has healed, or the zero time.
 func (n *Network) awaitLink(c *connection, from, to *end) (healed time.Time) {
 	isPause := func(f *fault) bool { return f.paused != "" && (f.paused == from.node || f.paused == to.node) }
-	isPartition := func(f *fault) bool { return f.isPartition && f.links[[2]string{from.node, to.node}] }
+	isPartition := func(f *fault) bool { return f.isPartition && f.covers(from, to) }
 
 	n.mu.Lock()
 	defer n.mu.Unlock()

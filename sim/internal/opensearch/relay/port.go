@@ -111,7 +111,7 @@ func (p *Port) serve(listener net.Listener, accepted net.Conn) {
 	}
 
 	n := p.network
-	caller, callee := &end{socket: accepted}, &end{socket: dialed, node: p.node}
+	caller, callee := &end{socket: accepted}, &end{socket: dialed, node: p.node, isKnown: true}
 	c := &connection{ends: [2]*end{caller, callee}, dropped: make(chan struct{})}
 	n.update(func() {
 		n.connections[c] = true

@@ -134,6 +134,19 @@ func TestKillBehindAPartitionShowsWhenItHeals(t *testing.T) {
 	p.requireEnd(b)
 }
 
+func TestIdleConnectionHidesAKillBehindAPartitionToo(t *testing.T) {
+	p := newPair(t)
+	a, b := p.dial("")
+	p.send(b, "established")
+	p.requireText(a, "established")
+	heal := p.network.Partition(both)
+	p.network.Kill("b")
+	p.requireEnd(b)
+	p.requireSilence(a)
+	heal()
+	p.requireEnd(a)
+}
+
 func TestClosedSocketsBytesOutlastAShortPartition(t *testing.T) {
 	p := newPair(t)
 	a, b := p.connect()
