@@ -83,7 +83,7 @@ func (j *JVM) launch(ctx context.Context, jdk string) error {
 	running, exited := context.WithCancel(context.Background())
 	j.process, j.running = process, running
 	go func() {
-		// Drop the error, because the process's log says more than its exit code.
+		// Drop the error, because [JVM.exitError] reports the process's state.
 		_ = process.Wait()
 		exited()
 	}()
@@ -92,6 +92,12 @@ func (j *JVM) launch(ctx context.Context, jdk string) error {
 
 // HasExited reports whether the process has ended, as it does when it runs out of memory.
 func (j *JVM) HasExited() bool { return j.running.Err() != nil }
+
+// exitError describes how the process has ended.
+func (j *JVM) exitError() error {
+	return fmt.Errorf("the Java process has ended (%v); its last log lines, which can be about earlier clusters:\n%s",
+		j.process.ProcessState, j.output.end())
+}
 
 // command sends a command that Nodes.java describes, and returns the words of its reply after "ok".
 func (j *JVM) command(ctx context.Context, fields ...string) ([]string, error) {
@@ -109,7 +115,7 @@ func (j *JVM) command(ctx context.Context, fields ...string) ([]string, error) {
 		}
 		return strings.Fields(text)[1:], nil
 	case <-j.running.Done():
-		return nil, fmt.Errorf("OpenSearch has exited; last log lines:\n%s", j.output.end())
+		return nil, j.exitError()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
