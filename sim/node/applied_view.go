@@ -68,6 +68,9 @@ func (n *Node) saveView() {
 // saveViewAfterLag is called after each applied version. It saves the changes of the members that came while the
 // applier lagged. Losing the leader would otherwise undo them.
 func (n *Node) saveViewAfterLag() {
+	if n.config.Alone != nil { // Such a node has no gossip, so its members do not change.
+		return
+	}
 	if n.CaughtUp() && !n.applierLags() { // Gossip may not have started before the node catches up.
 		n.saveView()
 	}
