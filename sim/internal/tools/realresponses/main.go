@@ -53,7 +53,9 @@ func run(ctx context.Context, dir string, record bool) error {
 		return err
 	}
 	defer jvm.Stop()
-	cluster, err := jvm.Start(ctx, opensearch.Config{})
+	// The recorded responses have this name, and OpenSearch's default roles.
+	settings := map[string]string{"cluster.name": "wlmsim", "node.roles": "cluster_manager,data,ingest,remote_cluster_client"}
+	cluster, err := jvm.Start(ctx, opensearch.Config{Settings: settings})
 	if err != nil {
 		return err
 	}

@@ -48,7 +48,7 @@ for (const [kind, hash, text] of [
   ['cluster', '', 'Passed'],
   ['load', '', 'Failed: p99 latency of quiet is'],
   ['many', '', 'Failed: '],
-  ['folder', '', 'All 10 passed'],
+  ['folder', '', 'All 11 passed'],
   ['folder', '#run=5', 'Passed: \\d+ of \\d+ searches'],
   ['drawn', '', '✕ 12 of 20 did not pass'],
   ['size', '', 'Start with node_limit 3 for each user in group "portal"'],
