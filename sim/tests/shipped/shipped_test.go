@@ -172,6 +172,7 @@ var breakingChanges = map[string]string{
 	"throttle/success-returns-the-permit.yaml":                     "load.chain.clients=2",
 	"3.10/a-dead-node-ends-the-managers-wait.yaml":                 "steps.3.at=25s",
 	"3.10/a-manager-that-is-cut-off-keeps-waiting.yaml":            "switches.publication=leader_first",
+	"crash/a-node-dies-under-a-search.yaml":                        "steps.running.takes=100ms",
 	"3.10/a-nested-search-is-exempt.yaml":                          "switches.nested=charged",
 	"remote/a-tagged-search-escapes-remote-limits.yaml":            "remotes.far.groups.analytics.node_limit=2",
 }
