@@ -3,6 +3,7 @@ package world
 import (
 	"context"
 	"net"
+	"runtime"
 	"sync"
 
 	"github.com/wlmsim/wlmsim/cluster/gossip"
@@ -13,26 +14,85 @@ import (
 // messages wait while the gate is closed. Messages that the node sends still leave.
 
 // gated wraps a node's gossip network, so that a fault can hold back incoming messages by closing
-// the node's gate. If the run can have no such fault, it returns n unchanged. The wrapper leaves
-// out n.Kept, the persistent connections, because their messages would bypass the gate.
+// the node's gate. If the run can have no such fault, it returns n unchanged.
 func (m *member) gated(n gossip.Network) gossip.Network {
 	if !m.w.mayStarveGossip {
 		return n
 	}
-	g := &m.gate
-	return gossip.Network{
-		Listener:   &gatedListener{Listener: n.Listener, gate: g, done: make(chan struct{})},
-		Packets:    &gatedPackets{PacketConn: n.Packets, gate: g, done: make(chan struct{})},
-		Disconnect: n.Disconnect,
-		OnBreak:    n.OnBreak,
-		Dial: func(ctx context.Context, address string) (net.Conn, error) {
-			c, err := n.Dial(ctx, address)
-			if err != nil {
-				return nil, err
-			}
-			return gateConn(g, c), nil
-		},
+	g, dial := &m.gate, n.Dial
+	listener := &gatedListener{Listener: n.Listener, gate: g, done: make(chan struct{})}
+	n.Listener = listener
+	n.Kept = &gatedKept{KeptConnections: n.Kept, gate: g, done: listener.done}
+	n.Packets = &gatedPackets{PacketConn: n.Packets, gate: g, done: make(chan struct{})}
+	n.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+		c, err := dial(ctx, address)
+		if err != nil {
+			return nil, err
+		}
+		return gateConn(g, c), nil
 	}
+	return n
+}
+
+// gatedKept holds back the packets that arrive on persistent connections while its gate is closed.
+// It cannot block as the other wrappers do, because one goroutine delivers the packets of all nodes.
+// So it keeps the packets, as a socket's buffer would.
+type gatedKept struct {
+	gossip.KeptConnections
+	gate *faultgate.Gate
+	done <-chan struct{} // done is closed with the node's listener.
+
+	mu sync.Mutex
+	// backlog has the packets that are not delivered yet, oldest first. While it has any, one
+	// goroutine runs [gatedKept.drain], and new packets queue up behind them.
+	backlog [][]byte
+}
+
+func (k *gatedKept) Receive(deliver func(packet []byte)) {
+	k.KeptConnections.Receive(func(packet []byte) {
+		isClosed := k.gate.IsClosed()
+		k.mu.Lock()
+		isDraining := len(k.backlog) > 0
+		if isClosed || isDraining {
+			k.backlog = append(k.backlog, packet)
+		}
+		k.mu.Unlock()
+
+		switch {
+		case isDraining: // The packet's turn will come.
+		case isClosed:
+			go k.drain(packet, deliver)
+		default:
+			deliver(packet)
+		}
+	})
+}
+
+// drain delivers the backlog, which begins with the given packet, whenever the gate is open. It
+// returns once the backlog is empty, or the node has stopped listening.
+func (k *gatedKept) drain(packet []byte, deliver func(packet []byte)) {
+	for packet != nil {
+		k.gate.Pass(k.done)
+		select {
+		case <-k.done:
+			return
+		default:
+		}
+		deliver(packet)
+		runtime.Gosched() // This keeps the order; see [gossip.KeptConnections].
+		packet = k.advance()
+	}
+}
+
+// advance removes the oldest packet from the backlog, and returns the next one, or nil.
+func (k *gatedKept) advance() []byte {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.backlog = k.backlog[1:]
+	if len(k.backlog) == 0 {
+		return nil
+	}
+	return k.backlog[0]
 }
 
 // gatedPackets is a UDP socket whose reads block while its gate is closed, that is, while a fault

@@ -3,7 +3,6 @@ package threads_test
 import (
 	"io/fs"
 	"path/filepath"
-	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -17,13 +16,6 @@ import (
 // needsOneThread is an example that relies on the order of messages which arrive together.
 const needsOneThread = "3.10/a-serial-multi-search-rarely-overtakes-its-release.yaml"
 
-// needKeptConnections has the examples that rely on connections which stay open in a partition. A Go test can delay
-// gossip at any time, so its nodes have no such connections; docs/reference/differences.md lists that.
-var needKeptConnections = []string{
-	"3.10/a-release-outlasts-a-short-partition.yaml",
-	"partition/a-response-passes-a-one-way-cut.yaml",
-}
-
 func TestCheapExamplesPass(t *testing.T) {
 	if testing.Short() || exact.Enabled {
 		t.Skip("slow, and make run covers the deterministic build")
@@ -31,14 +23,13 @@ func TestCheapExamplesPass(t *testing.T) {
 	names, err := fs.Glob(scenarios.FS(), "*/*.yaml")
 	require.NoError(t, err)
 	require.Contains(t, names, needsOneThread)
-	require.Subset(t, names, needKeptConnections)
 
 	for _, name := range names {
 		path := filepath.Join("../../../../scenarios", name)
 		f, err := scenario.Read(path)
 		require.NoError(t, err)
 		isCheap := f.Explore == nil && len(f.Load) == 0
-		if isCheap && name != needsOneThread && !slices.Contains(needKeptConnections, name) {
+		if isCheap && name != needsOneThread {
 			t.Run(name, func(t *testing.T) { simtest.Run(t, simtest.Options{File: path}, nil) })
 		}
 	}
