@@ -2,9 +2,8 @@ package rest
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"slices"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/wlmsim/wlmsim/cluster"
 )
