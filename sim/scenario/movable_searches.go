@@ -11,6 +11,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/internal/scenariotime"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
@@ -41,7 +42,7 @@ func (f *File) MovableSearches() (movable []MovableSearch) {
 		}
 		sent := timeSpan{l.From, l.From + l.For}
 		if l.Trace != "" {
-			sent.until = Duration(MaxTime)
+			sent.until = Duration(scenariotime.Max)
 		}
 		if m, found := findMovable(periods, named, clusters, sent, f.Senders(&l)); found {
 			m.Source, m.path = fmt.Sprintf("load %q", l.Name), "load."+l.Name
@@ -99,11 +100,11 @@ type timeSpan struct{ from, until Duration }
 // spanOfAction returns when an action can start. i counts the steps, and then the actions of the exploration.
 func (f *File) spanOfAction(i int) timeSpan {
 	if i >= len(f.Steps) {
-		return timeSpan{0, Duration(MaxTime)}
+		return timeSpan{0, Duration(scenariotime.Max)}
 	}
 	s := &f.Steps[i]
 	if s.After != "" || s.Times > 0 {
-		return timeSpan{s.At, Duration(MaxTime)}
+		return timeSpan{s.At, Duration(scenariotime.Max)}
 	}
 	return timeSpan{s.At, s.latestAt()}
 }
@@ -164,7 +165,7 @@ func (f *File) rulePeriods() (periods []rulePeriod) {
 			periods = append(periods, current)
 			current.from, current.rules = edited.from, current.rules.Refreshed(stored.rules, &switches)
 		}
-		current.until = Duration(MaxTime)
+		current.until = Duration(scenariotime.Max)
 		periods = append(periods, current)
 	}
 	return periods

@@ -11,7 +11,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 	"github.com/wlmsim/wlmsim/sim/internal/player/load"
 	"github.com/wlmsim/wlmsim/sim/result"
-	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/sim/scenario/expression"
 )
 
 // These are the names of the checks that make a real run inconclusive.
@@ -79,9 +79,9 @@ func searchesOf(simulated, real *result.Result) (all []comparedSearches) {
 // outcomesOf counts the searches in the response to a step.
 func outcomesOf(response any) (c outcome.Counts) {
 	switch r := response.(type) {
-	case scenario.SearchAnswer:
+	case expression.SearchAnswer:
 		c.By[load.OutcomeOf(r.Answer)]++
-	case scenario.MultiAnswer:
+	case expression.MultiAnswer:
 		for _, item := range r.Items {
 			c.By[load.OutcomeOf(item.Answer)]++
 		}

@@ -4,10 +4,10 @@ import (
 	"math"
 	"time"
 
+	"github.com/wlmsim/wlmsim/internal/scenariotime"
 	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 	"github.com/wlmsim/wlmsim/sim/internal/player/load"
 	"github.com/wlmsim/wlmsim/sim/result"
-	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // A search is lost if it gave up, was rejected or failed. For a goal on latency, a lost search is slower than any
@@ -15,7 +15,7 @@ import (
 // A throttled search is not lost, since goals on throttled bound those.
 
 // endless is the latency, in milliseconds, of a lost search.
-const endless = float64(scenario.MaxTime / time.Millisecond)
+const endless = float64(scenariotime.Max / time.Millisecond)
 
 func lostSearches(s *result.Searches) int { return s.GaveUp + s.Failed + s.Contended }
 

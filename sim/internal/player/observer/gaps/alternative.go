@@ -3,7 +3,9 @@ package gaps
 import (
 	"time"
 
+	"github.com/wlmsim/wlmsim/internal/scenariotime"
 	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/sim/scenario/expression"
 )
 
 // fate is what becomes of the missing searches in an [alternative].
@@ -27,13 +29,13 @@ type alternative struct {
 }
 
 // apply returns the data of the run, changed to those of the alternative.
-func (alt alternative) apply(observed scenario.Env) scenario.Env {
+func (alt alternative) apply(observed expression.Env) expression.Env {
 	env := observed
-	env.Loads = map[string]scenario.LoadAnswer{}
+	env.Loads = map[string]expression.LoadAnswer{}
 	for name, a := range observed.Loads {
 		env.Loads[name] = alt.load(name, a)
 	}
-	env.Period = func(name string, p scenario.Period) scenario.LoadAnswer {
+	env.Period = func(name string, p expression.Period) expression.LoadAnswer {
 		return alt.load(name, observed.Period(name, p))
 	}
 
@@ -78,7 +80,7 @@ func (alt alternative) couldFill(group string) bool {
 }
 
 // load returns the metrics of a load, or of a part of its searches.
-func (alt alternative) load(name string, a scenario.LoadAnswer) scenario.LoadAnswer {
+func (alt alternative) load(name string, a expression.LoadAnswer) expression.LoadAnswer {
 	if alt.onlyLoad != "" && alt.onlyLoad != name {
 		return a
 	}
@@ -107,7 +109,7 @@ func (alt alternative) load(name string, a scenario.LoadAnswer) scenario.LoadAns
 		a.Status429, a.Partial, a.TimedOut = a.Status429+lost, a.Partial+lost, a.TimedOut+lost
 	case alt.fate == servedSlowly:
 		a.Served += own
-		a.Latency, a.LatencyAll = new(latencyOf(scenario.MaxTime)), latencyOf(scenario.MaxTime)
+		a.Latency, a.LatencyAll = new(latencyOf(scenariotime.Max)), latencyOf(scenariotime.Max)
 	case own > 0:
 		a.Served += own
 		a.Latency, a.LatencyAll = new(latencyOf(0)), latencyOf(0)
@@ -120,7 +122,7 @@ func (alt alternative) load(name string, a scenario.LoadAnswer) scenario.LoadAns
 }
 
 // couldFail reports whether searches of a load could end otherwise than served or throttled. a has its metrics.
-func (alt alternative) couldFail(name string, a scenario.LoadAnswer) bool {
+func (alt alternative) couldFail(name string, a expression.LoadAnswer) bool {
 	f := alt.file
 	for _, l := range f.Load {
 		if l.Name == name && (l.CancelAfter > 0 || l.Timeout > 0 || l.Retry != nil) {
@@ -141,8 +143,8 @@ func (alt alternative) couldFail(name string, a scenario.LoadAnswer) bool {
 	return fillsQueue || a.Failed+a.Rejected+a.Partial > 0
 }
 
-func latencyOf(d time.Duration) scenario.Latency {
-	return scenario.Latency{Mean: d, P50: d, P90: d, P95: d, P99: d, Max: d}
+func latencyOf(d time.Duration) expression.Latency {
+	return expression.Latency{Mean: d, P50: d, P90: d, P95: d, P99: d, Max: d}
 }
 
 func (alt alternative) permits(group string, p scenario.Permits) scenario.Permits {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/sim/scenario/expression"
 )
 
 // anyNumber stands for an unknown number of missing searches.
@@ -84,7 +85,7 @@ const (
 
 // CouldChange reports whether an expression could have another result if the missing searches had been sent. env has
 // the data of the run, and vars has the variables that were made from env.
-func (m *Missing) CouldChange(program *scenario.Program, env scenario.Env, vars map[string]any, moment Moment) bool {
+func (m *Missing) CouldChange(program *expression.Program, env expression.Env, vars map[string]any, moment Moment) bool {
 	env = env.Cached()
 	responses := program.Responses()
 	isAffected := func(s scenario.Step) bool {
@@ -94,7 +95,7 @@ func (m *Missing) CouldChange(program *scenario.Program, env scenario.Env, vars 
 		return true
 	}
 
-	holds := func(env scenario.Env) bool {
+	holds := func(env expression.Env) bool {
 		changed := maps.Clone(vars)
 		maps.Copy(changed, m.file.VarsFor(nil, env))
 		result, _ := program.Holds(changed) // The run reports any error.
@@ -120,7 +121,7 @@ func (m *Missing) CouldChange(program *scenario.Program, env scenario.Env, vars 
 }
 
 // Affects reports whether the missing searches could change what an expression reads of a step's response.
-func (m *Missing) Affects(step *scenario.Action, program *scenario.Program, env scenario.Env) bool {
+func (m *Missing) Affects(step *scenario.Action, program *expression.Program, env expression.Env) bool {
 	if step.GetStats != nil {
 		return m.reaches(step.GetStats.Group)
 	}
@@ -138,7 +139,7 @@ func (m *Missing) reaches(group string) bool {
 }
 
 // groupsThatCouldFill returns the groups whose limit the missing searches could reach, given the peaks in env.
-func (m *Missing) groupsThatCouldFill(env scenario.Env) map[string]bool {
+func (m *Missing) groupsThatCouldFill(env expression.Env) map[string]bool {
 	full := map[string]bool{}
 	for _, g := range m.file.Groups {
 		couldFill := func(node string) bool {

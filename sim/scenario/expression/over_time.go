@@ -1,4 +1,4 @@
-package scenario
+package expression
 
 import (
 	"slices"
@@ -30,7 +30,7 @@ type Sources struct {
 // ReadsVariable reports whether the expression reads a variable such as outcomes. In an expectation beside a request,
 // the fields of the response are variables too.
 func (p *Program) ReadsVariable(name string) bool {
-	return p.inspection.successReads[name] > 0 || p.text.ReadsAllVariables()
+	return p.inspection.successReads[name] > 0 || ReadsAllVariables(p.text)
 }
 
 // Sources returns what the expression reads, apart from the responses to steps.
@@ -174,7 +174,7 @@ func (p *Program) Opposite() string {
 	opposites := map[string]string{"==": "!=", "!=": "==", "<": ">=", "<=": ">", ">": "<=", ">=": "<"}
 	n, ok := p.syntax().(*ast.BinaryNode)
 	if !ok || opposites[n.Operator] == "" {
-		return "not (" + strings.TrimSpace(string(p.text)) + ")"
+		return "not (" + strings.TrimSpace(p.text) + ")"
 	}
 	opposite := &ast.BinaryNode{Operator: opposites[n.Operator], Left: n.Left, Right: n.Right}
 	if n.Operator == ">" && n.Right.String() == "0" && fieldName(n.Left) != "" { // No field is negative.
@@ -185,6 +185,6 @@ func (p *Program) Opposite() string {
 
 // syntax returns the syntax tree of the expression as it was written.
 func (p *Program) syntax() ast.Node {
-	tree, _ := parser.Parse(escapeTokens(string(p.text))) // The text has been compiled, so it has no error.
+	tree, _ := parser.Parse(escapeTokens(p.text)) // The text has been compiled, so it has no error.
 	return tree.Node
 }

@@ -1,4 +1,4 @@
-package scenario_test
+package expression_test
 
 import (
 	"testing"
@@ -7,12 +7,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/sim/scenario/expression"
 )
 
 func TestTheValuesOfAnExpectation(t *testing.T) {
 	f, err := scenario.Parse("x.yaml", []byte("steps:\n  - {at: 1s, search: one}\n"))
 	require.NoError(t, err)
-	vars := scenario.AnswerVars(scenario.SearchAnswer{Answer: scenario.Answer{Status: 429, Took: 1234567 * time.Microsecond}})
+	vars := expression.AnswerVars(expression.SearchAnswer{Answer: scenario.Answer{Status: 429, Took: 1234567 * time.Microsecond}})
 	for text, want := range map[scenario.Expression]string{
 		"status == 200":                  "429",
 		"took < 1s":                      "1.235s",
@@ -31,6 +32,6 @@ func TestValuesIncludeAnIDWithAHyphen(t *testing.T) {
 	require.NoError(t, err)
 	p, err := f.Compile("my-search == 200", scenario.InRun)
 	require.NoError(t, err)
-	vars := map[string]any{"my-search": scenario.SearchAnswer{Answer: scenario.Answer{Status: 429}}}
+	vars := map[string]any{"my-search": expression.SearchAnswer{Answer: scenario.Answer{Status: 429}}}
 	require.Equal(t, "429", p.Values(vars))
 }

@@ -1,4 +1,4 @@
-package scenario
+package expression
 
 import (
 	"cmp"
@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/expr-lang/expr/ast"
+
+	"github.com/wlmsim/wlmsim/internal/spelling"
 )
 
 // unit is what a value in an expression measures, such as a count or a duration. A list has the
@@ -255,10 +257,10 @@ func (in *inspector) checkUnits(value ast.Node, operator string, bound ast.Node)
 	case b.unit != "" && b.unit != v.unit:
 		in.report(true, "%s is compared with %s", min(v.unit, b.unit), max(v.unit, b.unit))
 	case v.unit == nodeUnit && isName && !slices.Contains(in.nodes, name.Value):
-		in.reportEmpty("this comparison checks nothing: %s", unknown("node", name.Value, in.nodes))
+		in.reportEmpty("this comparison checks nothing: %s", spelling.Unknown("node", name.Value, in.nodes))
 	case v.unit == groupUnit && isText && !slices.Contains(in.groups, name.Value):
 		// This comparison may still pass, because a Go test may create the group later.
-		in.report(false, "this comparison checks nothing: %s", unknown("group", name.Value, in.groups))
+		in.report(false, "this comparison checks nothing: %s", spelling.Unknown("group", name.Value, in.groups))
 	case !b.constant:
 	case v.unit == statusUnit && !isStatusBound(operator, b.value):
 		in.reportEmpty("%v is not an HTTP status, so this comparison checks nothing", b.value)

@@ -1,4 +1,4 @@
-package scenario
+package expression
 
 import (
 	"errors"
@@ -20,7 +20,7 @@ var errNumericComment = errors.New("// begins a comment, so the number after it 
 
 // checkComments rejects a // comment that is only a numeric expression, as in "x < sent // 2", and returns its
 // column. Its author has most likely meant Python's integer division. Any other comment is allowed.
-func (n *names) checkComments(text string) (col int, err error) {
+func (n *Names) checkComments(text string) (col int, err error) {
 	for _, at := range stringOrComment.FindAllStringIndex(text, -1) {
 		comment, isComment := strings.CutPrefix(text[at[0]:at[1]], "//")
 		if isComment && !dateComment.MatchString(comment) && n.isNumeric(comment) {
@@ -30,7 +30,7 @@ func (n *names) checkComments(text string) (col int, err error) {
 	return 0, nil
 }
 
-func (n *names) isNumeric(text string) bool {
+func (n *Names) isNumeric(text string) bool {
 	p, _, err := n.compileText(text, false)
 	return err == nil && (p.resultType.Kind() == reflect.Int || p.resultType.Kind() == reflect.Float64)
 }

@@ -1,4 +1,4 @@
-package scenario_test
+package expression_test
 
 import (
 	"fmt"
@@ -8,11 +8,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/sim/scenario/expression"
 )
 
 // holdsForSevenOfHundred evaluates an expression for a load l, of whose 100 searches 7 were served. It also
 // returns the periods that were counted.
-func holdsForSevenOfHundred(t *testing.T, text string) (holds bool, counted []scenario.Period, err error) {
+func holdsForSevenOfHundred(t *testing.T, text string) (holds bool, counted []expression.Period, err error) {
 	t.Helper()
 	f, err := scenario.Parse("test.yaml", []byte("load: {l: {burst: 100}}"))
 	require.NoError(t, err)
@@ -20,10 +21,10 @@ func holdsForSevenOfHundred(t *testing.T, text string) (holds bool, counted []sc
 	if err != nil {
 		return false, nil, err
 	}
-	answer := scenario.LoadAnswer{Sent: 100, Served: 7, Throttled: 93, ThrottledShare: 0.93}
-	holds, err = program.Holds(f.Vars(scenario.InRun, scenario.Env{
-		Loads: map[string]scenario.LoadAnswer{"l": answer},
-		Period: func(_ string, p scenario.Period) scenario.LoadAnswer {
+	answer := expression.LoadAnswer{Sent: 100, Served: 7, Throttled: 93, ThrottledShare: 0.93}
+	holds, err = program.Holds(f.Vars(scenario.InRun, expression.Env{
+		Loads: map[string]expression.LoadAnswer{"l": answer},
+		Period: func(_ string, p expression.Period) expression.LoadAnswer {
 			counted = append(counted, p)
 			return answer
 		},
@@ -87,7 +88,7 @@ func TestOperandsOfTheLongestDurations(t *testing.T) {
 	} {
 		program, err := f.Compile(text, scenario.InRun)
 		require.NoError(t, err, text)
-		_, _, values := program.Operands(f.Vars(scenario.InRun, scenario.Env{}))
+		_, _, values := program.Operands(f.Vars(scenario.InRun, expression.Env{}))
 		require.Equal(t, want, values, text)
 	}
 }
@@ -127,5 +128,5 @@ func TestChainOfPeriodsIsCountedOnce(t *testing.T) {
 	holds, counted, err := holdsForSevenOfHundred(t, "load.l.from(1s).until(5s).from(2s).served == 7")
 	require.NoError(t, err)
 	require.True(t, holds)
-	require.Equal(t, []scenario.Period{{From: 2 * time.Second, Until: 5 * time.Second}}, counted)
+	require.Equal(t, []expression.Period{{From: 2 * time.Second, Until: 5 * time.Second}}, counted)
 }

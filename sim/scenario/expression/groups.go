@@ -1,4 +1,4 @@
-package scenario
+package expression
 
 import (
 	"errors"
@@ -7,6 +7,7 @@ import (
 	"github.com/expr-lang/expr/ast"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/spelling"
 	"github.com/wlmsim/wlmsim/internal/throttlekey"
 )
 
@@ -57,7 +58,7 @@ func (r *resolver) groupPath(node *ast.Node, n *ast.MemberNode) {
 		return
 	}
 	if name, literal := n.Property.(*ast.StringNode); literal && !slices.Contains(r.groups, name.Value) {
-		r.errorAt(n.Property, "%s", unknown("group", name.Value, r.groups))
+		r.errorAt(n.Property, "%s", spelling.Unknown("group", name.Value, r.groups))
 	}
 	arguments := append(slices.Clone(state.Arguments), n.Property)
 	ast.Patch(node, &ast.CallNode{Callee: &ast.IdentifierNode{Value: groupVar}, Arguments: arguments})

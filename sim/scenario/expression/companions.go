@@ -1,4 +1,4 @@
-package scenario
+package expression
 
 import (
 	"slices"
@@ -33,7 +33,7 @@ func (in *inspector) noteCompanions(comparison *ast.BinaryNode) {
 		case *ast.CallNode:
 			readsOther = readsOther || (in.rewritten[n] && metricRootOf(n.Callee) != "")
 		case *ast.IdentifierNode:
-			readsOther = readsOther || in.requests[n.Value] != nil
+			readsOther = readsOther || in.times[n.Value] > 0
 		}
 		return false
 	})

@@ -1,4 +1,4 @@
-package scenario
+package expression
 
 import (
 	"fmt"
@@ -108,8 +108,8 @@ func (p *Program) explainComparison(n *ast.BinaryNode, want bool, vars map[strin
 	if p.isLiteral(subject) && !p.isLiteral(bound) && mirrored[operator] != "" {
 		subject, operator, bound = bound, mirrored[operator], subject
 	}
-	(&resolver{names: p.names}).status(&subject)
-	(&resolver{names: p.names}).status(&bound)
+	(&resolver{Names: p.names}).status(&subject)
+	(&resolver{Names: p.names}).status(&bound)
 	value, hasValue := p.valueOf(subject, vars)
 	limit, hasLimit := p.valueOf(bound, vars)
 	if !hasValue || !hasLimit {
@@ -231,7 +231,7 @@ func (p *Program) subexpression(n ast.Node) (*Program, bool) {
 	if sub, known := p.subexpressions.Load(text); known {
 		return sub.(*Program), true
 	}
-	sub, _, err := p.names.compile(Expression(unescapeTokens(text)), false)
+	sub, _, err := p.names.Compile(unescapeTokens(text), false)
 	if err != nil {
 		return nil, false
 	}

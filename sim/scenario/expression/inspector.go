@@ -1,4 +1,4 @@
-package scenario
+package expression
 
 import (
 	"fmt"
@@ -30,8 +30,8 @@ type inspection struct {
 	// successReads counts how often the expression reads each variable. Reads of the fields took and
 	// node are excluded, because they say nothing about whether a request succeeded.
 	successReads map[string]int
-	// responses lists the ids of the requests whose responses the expression reads. It is filled only in the scope
-	// [InRun].
+	// responses lists the ids of the requests whose responses the expression reads. It is filled only for
+	// the expectations of a run.
 	responses []string
 	// metrics lists the node metrics that the expression reads, such as stats.g.total_throttled. A
 	// metric is left out if its node or group name is computed at run time.
@@ -96,8 +96,8 @@ func (in *inspector) Visit(node *ast.Node) {
 	switch n := (*node).(type) {
 	case *ast.IdentifierNode:
 		in.successReads[n.Value]++
-		if request := in.requests[n.Value]; request != nil {
-			in.request(request)
+		if in.times[n.Value] > 0 {
+			in.request(n.Value)
 		}
 		if _, observed := in.observed[n.Value]; observed {
 			// A value of explore.observe may hold an [Absent] error. An empty guard is enough to
@@ -124,13 +124,13 @@ func (in *inspector) Visit(node *ast.Node) {
 }
 
 // request records that the expression reads the response to a step.
-func (in *inspector) request(s *Step) {
-	if !slices.Contains(in.responses, s.ID()) {
-		in.responses = append(in.responses, s.ID())
+func (in *inspector) request(id string) {
+	if !slices.Contains(in.responses, id) {
+		in.responses = append(in.responses, id)
 	}
-	if s.Times > 1 {
+	if in.times[id] > 1 {
 		const format = "%s is sent %d times, but this reads only the latest response: to check each, put the expectation on that step"
-		in.addMistake(mistake{message: fmt.Sprintf(format, s.ID(), s.Times), unlessWatched: true})
+		in.addMistake(mistake{message: fmt.Sprintf(format, id, in.times[id]), unlessWatched: true})
 	}
 }
 
@@ -147,7 +147,7 @@ func (in *inspector) field(n *ast.MemberNode) {
 	if id, ok := n.Node.(*ast.IdentifierNode); ok && (field == "took" || field == "node") {
 		in.successReads[id.Value]--
 	}
-	in.guards.addField(n, in.names.observedErrors)
+	in.guards.addField(n, in.observedErrors)
 	if call, ok := n.Node.(*ast.CallNode); ok && in.rewritten[call] {
 		metric := Metric{Word: metricRootOf(call.Callee), Field: field}
 		for _, argument := range call.Arguments {
@@ -300,10 +300,17 @@ func (p *Program) AllowsNoResponse() bool { return p.inspection.noResponse }
 func (p *Program) EmptyComparison() string { return p.inspection.emptyComparison }
 
 // Warnings returns a message for each likely mistake in the expression, such as comparing a status
-// with 999. [File.Warnings] includes these messages for every expression in a file.
-func (p *Program) Warnings() (messages []string) {
+// with 999.
+func (p *Program) Warnings() []string { return p.warnings(false) }
+
+// WarningsIfWatched is [Program.Warnings] for an expression that a run tests at every moment, as it does a "never".
+func (p *Program) WarningsIfWatched() []string { return p.warnings(true) }
+
+func (p *Program) warnings(isWatched bool) (messages []string) {
 	for _, m := range p.inspection.mistakes {
-		messages = append(messages, m.message)
+		if !isWatched || !m.unlessWatched {
+			messages = append(messages, m.message)
+		}
 	}
 	return messages
 }

@@ -1,4 +1,4 @@
-package scenario
+package expression
 
 import (
 	"reflect"
@@ -8,6 +8,9 @@ import (
 	"time"
 
 	"github.com/expr-lang/expr/ast"
+
+	"github.com/wlmsim/wlmsim/internal/scenariotime"
+	"github.com/wlmsim/wlmsim/internal/spelling"
 )
 
 // Period selects the searches of a load by when their clients first sent them.
@@ -128,7 +131,7 @@ func (r *resolver) period(call *ast.CallNode) {
 	case len(r.faults) == 0:
 		r.errorAt(argument, "during needs the id of a fault, but no fault has one: add id to its step")
 	case !slices.Contains(r.faults, id):
-		r.errorAt(argument, "%s", unknown("fault id", id, r.faults))
+		r.errorAt(argument, "%s", spelling.Unknown("fault id", id, r.faults))
 	default:
 		ast.Patch(&call.Arguments[0], &ast.StringNode{Value: id})
 	}
@@ -142,7 +145,7 @@ func writtenPeriods(text string) string {
 	return periodCall.ReplaceAllStringFunc(text, func(call string) string {
 		argument := periodCall.FindStringSubmatch(call)[1]
 		if d, err := time.ParseDuration(argument + "ns"); err == nil {
-			argument = shortTime(d)
+			argument = scenariotime.Short(d)
 		}
 		return strings.ToLower(call[:strings.Index(call, "(")]) + "(" + argument + ")"
 	})

@@ -1,4 +1,4 @@
-package scenario
+package expression
 
 import (
 	"errors"
@@ -12,11 +12,13 @@ import (
 
 	"github.com/expr-lang/expr/file"
 	"github.com/expr-lang/expr/parser"
+
+	"github.com/wlmsim/wlmsim/internal/spelling"
 )
 
 // explain converts a compile error of the Expr library into a message for the scenario's author. It
 // also returns the error's column within text.
-func (n *names) explain(text string, err error) (col int, why string) {
+func (n *Names) explain(text string, err error) (col int, why string) {
 	if _, bad := parser.Parse(escapeTokens(text)); bad != nil {
 		if col, why := commonSyntaxError(text); why != "" {
 			return col, why
@@ -30,7 +32,7 @@ func (n *names) explain(text string, err error) (col int, why string) {
 }
 
 var (
-	inQuotes        = regexp.MustCompile("\"[^\"]*\"|'[^']*'|`[^`]*`")
+	InQuotes        = regexp.MustCompile("\"[^\"]*\"|'[^']*'|`[^`]*`")
 	singleEquals    = regexp.MustCompile(`(?:^|[^=!<>])(=)(?:[^=]|$)`)
 	spaceBeforeUnit = regexp.MustCompile(`[0-9.]+ +(%|(?:ns|us|µs|ms|s|m|h)\b)`)
 )
@@ -38,7 +40,7 @@ var (
 // commonSyntaxError looks for two frequent errors in an expression: = instead of ==, and a space
 // before a unit, as in "5 ms". It returns the column and a message, or "" if it finds neither.
 func commonSyntaxError(text string) (col int, why string) {
-	bare := inQuotes.ReplaceAllStringFunc(text, func(s string) string { return strings.Repeat(" ", len(s)) })
+	bare := InQuotes.ReplaceAllStringFunc(text, func(s string) string { return strings.Repeat(" ", len(s)) })
 	if at := singleEquals.FindStringSubmatchIndex(bare); at != nil {
 		return utf8.RuneCountInString(text[:at[2]]), "= is not a comparison: use =="
 	}
@@ -49,7 +51,7 @@ func commonSyntaxError(text string) (col int, why string) {
 	return 0, ""
 }
 
-// These patterns match the messages of the Expr library that [names.reworded] replaces.
+// These patterns match the messages of the Expr library that [Names.reworded] replaces.
 var (
 	noName             = regexp.MustCompile(`^unknown name (\S+)`)
 	noField            = regexp.MustCompile(`^type (.+) has no field (\S+)`)
@@ -63,7 +65,7 @@ var (
 	notBool            = regexp.MustCompile(`^expected bool, but got (.+)`)
 )
 
-func (n *names) reworded(message string) string {
+func (n *Names) reworded(message string) string {
 	var m []string
 	is := func(pattern *regexp.Regexp) bool {
 		m = pattern.FindStringSubmatch(message)
@@ -97,7 +99,7 @@ func (n *names) reworded(message string) string {
 
 // describe translates the name of a Go type into words for an error message, such as "a number" for
 // float64.
-func (n *names) describe(typeName string) string {
+func (n *Names) describe(typeName string) string {
 	switch typeName {
 	case "bool":
 		return "true or false"
@@ -120,7 +122,7 @@ func (n *names) describe(typeName string) string {
 	return typeName
 }
 
-func (n *names) unknown(name string) string {
+func (n *Names) unknown(name string) string {
 	if name == n.ownID {
 		return fmt.Sprintf("leave out %q in its own step: write expect: 200, or a field, as in took < 1s", name)
 	}
@@ -128,7 +130,7 @@ func (n *names) unknown(name string) string {
 		return fmt.Sprintf("a request's expect can only refer to its response: check %s in a separate step", name)
 	}
 	known := slices.DeleteFunc(slices.Sorted(maps.Keys(n.vars)), func(v string) bool { return v == groupVar })
-	if near := Nearest(name, slices.Concat(known, n.nodes, n.groups)); near != "" {
+	if near := spelling.Nearest(name, slices.Concat(known, n.nodes, n.groups)); near != "" {
 		known = []string{near}
 	}
 	if len(n.observed) > 0 {
@@ -150,12 +152,12 @@ func unknownWord(what, word string, allowed []string) string {
 	if first, _, minus := strings.Cut(word, "-"); minus && slices.Contains(allowed, first) {
 		return fmt.Sprintf("unknown %s %q: put spaces around a minus sign", what, word)
 	}
-	return unknown(what, word, allowed)
+	return spelling.Unknown(what, word, allowed)
 }
 
 // unknownField returns the error message for reading a field that does not exist. typeName is the name
 // of the Go type that was accessed, whose fields are offered as suggestions.
-func (n *names) unknownField(typeName, name string) string {
+func (n *Names) unknownField(typeName, name string) string {
 	accessed := typesOf(n.vars)[typeName]
 	if accessed == nil && len(n.observed) > 0 {
 		const rule = "unknown field %q: in an exploration, a name is already a value, by default a search's status"
@@ -168,7 +170,7 @@ func (n *names) unknownField(typeName, name string) string {
 		return fmt.Sprintf("unknown field %q", name)
 	}
 	if load, ok := n.vars["load"]; ok && reflect.TypeOf(load) == accessed {
-		return unknown("load", name, exprFields(accessed))
+		return spelling.Unknown("load", name, exprFields(accessed))
 	}
 	if accessed == reflect.TypeFor[LoadAnswer]() && periodMethods[name] != "" {
 		return "a period of a load is written " + periodUsage

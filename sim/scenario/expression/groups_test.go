@@ -1,4 +1,4 @@
-package scenario_test
+package expression_test
 
 import (
 	"testing"
@@ -7,6 +7,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/sim/scenario/expression"
 )
 
 func TestExpressionsReadAGroupsThrottling(t *testing.T) {
@@ -37,7 +38,7 @@ func TestExpressionsReadAGroupsThrottling(t *testing.T) {
 	p, err = f.Compile("state.m1.groups.late.node_limit == 0", scenario.InRun)
 	require.NoError(t, err)
 	_, err = p.Holds(vars)
-	require.ErrorIs(t, err, scenario.Absent{Reason: "node m1 has no group late"})
+	require.ErrorIs(t, err, expression.Absent{Reason: "node m1 has no group late"})
 
 	for e, want := range map[scenario.Expression]string{
 		"state.m1.groups.lates.node_limit == 1": `unknown group "lates": did you mean "late"?`,

@@ -1,4 +1,4 @@
-package scenario_test
+package expression_test
 
 import (
 	"errors"
@@ -8,7 +8,17 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/sim/scenario/expression"
 )
+
+const base = "groups: {analytics: {node_limit: 2}}\n"
+
+func parse(t testing.TB, text string) *scenario.File {
+	t.Helper()
+	f, err := scenario.Parse("file.yaml", []byte(text))
+	require.NoError(t, err)
+	return f
+}
 
 const asked = base + `load: {dash: {clients: 1, for: 1s}, over-night: {clients: 1, for: 1s}}
 steps:
@@ -28,22 +38,22 @@ const race = base + `explore:
   observe: {status: s.status, node: s.node, took: s.took}
 `
 
-func world() scenario.Env {
-	return scenario.Env{
+func world() expression.Env {
+	return expression.Env{
 		Answers: map[string]any{
-			"first": scenario.SearchAnswer{
-				Answer: scenario.Answer{Status: 429, Error: scenario.Failure{Type: "rejected_execution_exception", Reason: "why"}, Node: "d1", Took: 3 * time.Millisecond},
-				Permit: true, TimedOut: true, Shards: scenario.ShardsSummary{Total: 3, Successful: 2, Failed: 1, FailedNodes: []string{"d2"}},
+			"first": expression.SearchAnswer{
+				Answer: scenario.Answer{Status: 429, Error: expression.Failure{Type: "rejected_execution_exception", Reason: "why"}, Node: "d1", Took: 3 * time.Millisecond},
+				Permit: true, TimedOut: true, Shards: expression.ShardsSummary{Total: 3, Successful: 2, Failed: 1, FailedNodes: []string{"d2"}},
 			},
-			"several": scenario.MultiAnswer{Answer: scenario.Answer{Status: 200}, Items: []scenario.ItemAnswer{{Answer: scenario.Answer{Status: 200}}, {Answer: scenario.Answer{Status: 429}}}},
-			"counted": scenario.StatsAnswer{Answer: scenario.Answer{Status: 200}, Stats: scenario.Stats{TotalThrottled: 7}},
-			"listed":  scenario.GroupsAnswer{Answer: scenario.Answer{Status: 200}, Groups: []string{"analytics"}},
+			"several": expression.MultiAnswer{Answer: scenario.Answer{Status: 200}, Items: []expression.ItemAnswer{{Answer: scenario.Answer{Status: 200}}, {Answer: scenario.Answer{Status: 429}}}},
+			"counted": expression.StatsAnswer{Answer: scenario.Answer{Status: 200}, Stats: scenario.Stats{TotalThrottled: 7}},
+			"listed":  expression.GroupsAnswer{Answer: scenario.Answer{Status: 200}, Groups: []string{"analytics"}},
 			"put":     scenario.Answer{Status: 503},
-			"opened":  scenario.PointAnswer{Answer: scenario.Answer{Status: 200}, Successful: true},
-			"closed":  scenario.PointAnswer{Answer: scenario.Answer{Status: 200}},
+			"opened":  expression.PointAnswer{Answer: scenario.Answer{Status: 200}, Successful: true},
+			"closed":  expression.PointAnswer{Answer: scenario.Answer{Status: 200}},
 		},
-		Loads: map[string]scenario.LoadAnswer{"dash": {Sent: 10, Attempts: 12, Served: 6, Failed: 1, Refused: 2, GaveUp: 1, RefusedShare: 0.2,
-			Latency: &scenario.Latency{P50: time.Second, P90: 2 * time.Second, P95: 2500 * time.Millisecond, P99: 3 * time.Second, Max: 4 * time.Second}}},
+		Loads: map[string]expression.LoadAnswer{"dash": {Sent: 10, Attempts: 12, Served: 6, Failed: 1, Refused: 2, GaveUp: 1, RefusedShare: 0.2,
+			Latency: &expression.Latency{P50: time.Second, P90: 2 * time.Second, P95: 2500 * time.Millisecond, P99: 3 * time.Second, Max: 4 * time.Second}}},
 		Stats: func(node, group string) (scenario.Stats, error) {
 			return scenario.Stats{TotalCompletions: len(node), TotalRejections: len(group), TotalCancellations: 1, TotalThrottled: 2}, nil
 		},
@@ -53,11 +63,11 @@ func world() scenario.Env {
 		Permits: func(node, group string) (scenario.Permits, error) {
 			return scenario.Permits{Held: 2, Buckets: 1, Peak: 6}, nil
 		},
-		State: func(node string) (scenario.NodeState, error) {
+		State: func(node string) (expression.NodeState, error) {
 			if node == "d2" {
-				return scenario.NodeState{}, errors.New("node d2 is down")
+				return expression.NodeState{}, errors.New("node d2 is down")
 			}
-			return scenario.NodeState{Version: 9, Leader: "m2", RulesVersion: 8, Members: 5}, nil
+			return expression.NodeState{Version: 9, Leader: "m2", RulesVersion: 8, Members: 5}, nil
 		},
 	}
 }
@@ -178,15 +188,15 @@ func TestAMissingValueIsAnError(t *testing.T) {
 func TestExpectationsBesideARequest(t *testing.T) {
 	f := parse(t, base+"steps:\n  - {at: 1s, search: a, expect: 429}\n  - {at: 2s, get_stats: analytics, expect: [200, total_throttled == 1, took < 1s]}\n")
 	answers := []any{
-		scenario.SearchAnswer{Answer: scenario.Answer{Status: 200}},
-		scenario.StatsAnswer{Answer: scenario.Answer{Status: 200}, Stats: scenario.Stats{TotalThrottled: 1}},
+		expression.SearchAnswer{Answer: scenario.Answer{Status: 200}},
+		expression.StatsAnswer{Answer: scenario.Answer{Status: 200}, Stats: scenario.Stats{TotalThrottled: 1}},
 	}
 	var got []bool
 	for i, s := range f.Steps {
 		for _, e := range s.Expect {
 			p, err := f.Compiler(scenario.InRun).CompileBeside(&s.Action, e)
 			require.NoError(t, err)
-			holds, err := p.Holds(scenario.AnswerVars(answers[i]))
+			holds, err := p.Holds(expression.AnswerVars(answers[i]))
 			require.NoError(t, err)
 			got = append(got, holds)
 		}
@@ -208,7 +218,7 @@ func TestTheWordsOfExpectations(t *testing.T) {
 func TestExpressionsOverObservedValues(t *testing.T) {
 	f := parse(t, race+"expect: [{never: status == 429 and node == m1 and took > 1ms}]\n")
 	env := world()
-	env.Answers = map[string]any{"s": scenario.SearchAnswer{Answer: scenario.Answer{Status: 429, Node: "m1", Took: time.Second}}}
+	env.Answers = map[string]any{"s": expression.SearchAnswer{Answer: scenario.Answer{Status: 429, Node: "m1", Took: time.Second}}}
 	vars, seen := f.Vars(scenario.InExplore, env), map[string]any{}
 	for _, o := range f.Explore.Observe {
 		p, err := f.Compile(o.Value, scenario.InExplore)
@@ -256,7 +266,7 @@ func TestAFailedExpressionNamesTheFieldsOfAResult(t *testing.T) {
 	f := parse(t, asked)
 	p, err := f.Compile("first.error != put.error", scenario.InRun)
 	require.NoError(t, err)
-	failed := scenario.Answer{Status: 429, Error: scenario.Failure{Type: "full", Reason: "no room"}}
-	vars := f.Vars(scenario.InRun, scenario.Env{Answers: map[string]any{"first": scenario.SearchAnswer{Answer: failed}, "put": failed}})
+	failed := scenario.Answer{Status: 429, Error: expression.Failure{Type: "full", Reason: "no room"}}
+	vars := f.Vars(scenario.InRun, expression.Env{Answers: map[string]any{"first": expression.SearchAnswer{Answer: failed}, "put": failed}})
 	require.Contains(t, p.Found(vars, true), `first.error is {type: "full", reason: "no room"}`)
 }

@@ -1,4 +1,4 @@
-package scenario
+package expression
 
 import (
 	"errors"
@@ -14,11 +14,12 @@ import (
 	"github.com/expr-lang/expr/ast"
 	"github.com/expr-lang/expr/builtin"
 
-	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/scenariotime"
+	"github.com/wlmsim/wlmsim/internal/spelling"
 )
 
-// names is the symbol table against which an expression is compiled.
-type names struct {
+// Names is the symbol table against which an expression is compiled.
+type Names struct {
 	// vars maps each variable to a placeholder value, from which the compiler takes its type.
 	vars map[string]any
 	// nodes and groups list the names that can appear in a path such as stats.NODE.GROUP, or as
@@ -32,13 +33,13 @@ type names struct {
 
 	// faults lists the ids of the injected faults, which load.NAME.during(ID) accepts.
 	faults []string
-	// requests maps the id of each request to its step. It is filled only in the scope [InRun].
-	requests map[string]*Step
+	// times maps the id of each request to how often it is sent. It is filled only for a run.
+	times map[string]int
 	// observed maps each name in explore.observe to the unit of its value, such as a count. It is
-	// filled only in the scope [InOutcome].
+	// filled only by [Names.ForOutcome].
 	observed map[string]unit
 	// observedErrors lists each request ID for which an expression of explore.observe reads ID.error; see
-	// [guards.addField]. It is filled only in the scope [InExplore].
+	// [guards.addField]. It is filled only for the expressions of explore.observe.
 	observedErrors []string
 }
 
@@ -46,48 +47,46 @@ type names struct {
 // step. The compiler rewrites "took < 1s" to "$response.took < 1s".
 const responseVar = "$response"
 
-func (f *File) names(scope Scope) *names {
-	n := &names{vars: map[string]any{}, requests: map[string]*Step{}, observed: map[string]unit{}}
-	if scope != InOutcome {
-		c := &checker{file: f.Filled()}
-		c.collect()
-		n.vars = f.Vars(scope, Env{})
-		n.nodes = c.nodes
-		n.groups = append(c.groups, cluster.DefaultGroupID)
-		for i := range f.Steps {
-			s := &f.Steps[i]
-			if scope == InRun && s.Answered() {
-				n.requests[s.ID()] = s
-			} else if s.Lasting() != nil && s.ID() != "" {
-				n.faults = append(n.faults, s.ID())
-			}
-		}
-		if scope == InExplore && f.Explore != nil {
-			n.observedErrors = errorsReadBy(f.Explore.Observe)
-		}
-		return n
-	}
+// Declared lists the names that a file declares.
+type Declared struct {
+	// Vars maps each variable to a placeholder value, from which the compiler takes its type.
+	Vars                  map[string]any
+	Nodes, Groups, Faults []string
+	Times                 map[string]int // Times says how often each request of a run is sent, by its id.
+	Observed              []Observed     // Observed is set for the expressions of explore.observe.
+}
 
-	// In the scope InOutcome, the variables are the names that explore.observe defines.
-	if f.Explore == nil {
-		return n
+// Observed is an entry of explore.observe.
+type Observed struct{ Name, Text string }
+
+// NewNames returns the symbol table of a file.
+func NewNames(d Declared) *Names {
+	n := &Names{vars: d.Vars, nodes: d.Nodes, groups: d.Groups, faults: d.Faults, times: d.Times}
+	if n.vars == nil {
+		n.vars = map[string]any{}
 	}
-	known := f.names(InExplore)
-	n.nodes, n.groups = known.nodes, known.groups
-	for _, o := range f.Filled().Explore.Observe {
-		if p, _, err := known.compile(o.Value, false); err == nil {
-			n.vars[o.Name] = reflect.Zero(p.resultType).Interface()
-			n.observed[o.Name] = p.inspection.unit
+	n.observedErrors = errorsReadBy(d.Observed)
+	return n
+}
+
+// ForOutcome returns the symbol table for an exploration's expectations. Its variables are the observed values that
+// compile against n.
+func (n *Names) ForOutcome(observed []Observed) *Names {
+	outcome := &Names{vars: map[string]any{}, nodes: n.nodes, groups: n.groups, observed: map[string]unit{}}
+	for _, o := range observed {
+		if p, _, err := n.Compile(o.Text, false); err == nil {
+			outcome.vars[o.Name] = reflect.Zero(p.resultType).Interface()
+			outcome.observed[o.Name] = p.inspection.unit
 		}
 	}
-	return n
+	return outcome
 }
 
 // errorsReadBy returns the id of each request whose error an expression of explore.observe reads, as in
 // a.error.type.
 func errorsReadBy(observed []Observed) (ids []string) {
 	for _, o := range observed {
-		for _, match := range errorField.FindAllStringSubmatch(string(o.Value), -1) {
+		for _, match := range errorField.FindAllStringSubmatch(o.Text, -1) {
 			ids = append(ids, match[1])
 		}
 	}
@@ -96,23 +95,23 @@ func errorsReadBy(observed []Observed) (ids []string) {
 
 var errorField = regexp.MustCompile(`([\w-]+)\.error\b`)
 
-// forResponse returns the symbol table for expectations in the same step as request a. Its
+// ForResponse returns the symbol table for expectations in the same step as a request. Its
 // variables are the fields of the response, such as status and took.
-func (n *names) forResponse(a *Action) *names {
-	return &names{
-		vars:   fieldsOfAnswer(a.Unanswered()),
+func (n *Names) ForResponse(id string, unanswered any) *Names {
+	return &Names{
+		vars:   fieldsOfAnswer(unanswered),
 		nodes:  n.nodes,
 		groups: n.groups,
-		answer: a.Unanswered(),
-		ownID:  a.ID(),
+		answer: unanswered,
+		ownID:  id,
 	}
 }
 
-// identifier matches names that an expression can contain.
-var identifier = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*(-[A-Za-z0-9_]+)*$`)
+// Identifier matches names that an expression can contain.
+var Identifier = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*(-[A-Za-z0-9_]+)*$`)
 
-// reserved lists the built-in names and keywords of expressions, which a file cannot use as ids.
-var reserved = []string{
+// Reserved lists the built-in names and keywords of expressions, which a file cannot use as ids.
+var Reserved = []string{
 	"load", "stats", "outcomes", "permits", "state",
 	"true", "false", "nil", "not", "in", "and", "or", "let", "if", "else",
 	"matches", "contains", "startsWith", "endsWith",
@@ -157,12 +156,11 @@ func unescapeTokens(text string) string {
 	}, text)
 }
 
-// compile compiles e, which must be boolean if wantBool is set. On failure, the int result is the
-// error's offset in e, in characters from 0.
-func (n *names) compile(e Expression, wantBool bool) (*Program, int, error) {
-	text := string(e)
-	if len(text) > maxExpression {
-		return nil, 0, fmt.Errorf("the expression is %d bytes long: the maximum is %d", len(text), maxExpression)
+// Compile compiles an expression, which must be boolean if wantBool is set. On failure, the int result is the
+// error's offset in text, in characters from 0.
+func (n *Names) Compile(text string, wantBool bool) (*Program, int, error) {
+	if len(text) > MaxLength {
+		return nil, 0, fmt.Errorf("the expression is %d bytes long: the maximum is %d", len(text), MaxLength)
 	}
 	if status, err := strconv.Atoi(text); err == nil && n.answer != nil && wantBool {
 		text = fmt.Sprintf("status == %d", status)
@@ -173,14 +171,14 @@ func (n *names) compile(e Expression, wantBool bool) (*Program, int, error) {
 	return n.compileText(text, wantBool)
 }
 
-// compileText is [names.compile] for a text whose length and comments have been checked.
-func (n *names) compileText(text string, wantBool bool) (*Program, int, error) {
+// compileText is [Names.Compile] for a text whose length and comments have been checked.
+func (n *Names) compileText(text string, wantBool bool) (*Program, int, error) {
 	if err := checkCost(text); err != nil {
 		return nil, 0, err
 	}
 
 	r := &resolver{
-		names:       n,
+		Names:       n,
 		rewritten:   map[ast.Node]bool{},
 		percentages: map[ast.Node]string{},
 		declared:    map[string]*ast.VariableDeclaratorNode{},
@@ -230,7 +228,7 @@ func (n *names) compileText(text string, wantBool bool) (*Program, int, error) {
 		return nil, 0, errors.New("the value has no fixed type")
 	}
 	return &Program{
-		text:           Expression(text),
+		text:           text,
 		vm:             program,
 		resultType:     resultType,
 		names:          n,
@@ -247,7 +245,7 @@ func patchWithCall(node *ast.Node, function any, arguments ...ast.Node) {
 // resolver is the compiler pass that rewrites scenario syntax into plain Expr syntax. For example,
 // 5% becomes 0.05, and stats.d1.g becomes stats("d1", "g").
 type resolver struct {
-	*names
+	*Names
 	// rewritten marks the calls that the resolver has produced, so that a second visit does not
 	// mistake them for calls that the user wrote. In 1 < x < 3, x is visited twice.
 	rewritten map[ast.Node]bool
@@ -323,7 +321,7 @@ func (r *resolver) identifier(node *ast.Node, n *ast.IdentifierNode) {
 	}
 
 	if n.Value[0] >= '0' && n.Value[0] <= '9' {
-		value, err := parseTime(n.Value)
+		value, err := scenariotime.Parse(n.Value)
 		if err != nil {
 			r.errorAt(n, "%v", err)
 		}
@@ -394,7 +392,7 @@ func (r *resolver) path(node *ast.Node, n *ast.MemberNode) {
 	case isField:
 		r.errorAt(n.Property, "%s is missing the %s: write %s", root, what, metricRoots[root].usage)
 	case literal && !slices.Contains(known, name.Value):
-		r.errorAt(n.Property, "%s", unknown(what, name.Value, known))
+		r.errorAt(n.Property, "%s", spelling.Unknown(what, name.Value, known))
 	}
 	call := &ast.CallNode{Callee: &ast.IdentifierNode{Value: root}, Arguments: append(slices.Clone(args), n.Property)}
 	r.rewritten[call] = true

@@ -1,4 +1,4 @@
-package scenario_test
+package expression_test
 
 import (
 	"strconv"
@@ -8,13 +8,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/sim/scenario/expression"
 )
 
 const loadA = "groups: {g: {node_limit: 1}}\nload: {a: {group: g, rate: 1/s, for: 1s}}\n"
 
 func TestExpectationsWithConfusedUnitsWarn(t *testing.T) {
-	latency := scenario.Latency{P50: time.Second}
-	env := scenario.Env{Loads: map[string]scenario.LoadAnswer{
+	latency := expression.Latency{P50: time.Second}
+	env := expression.Env{Loads: map[string]expression.LoadAnswer{
 		"a": {Sent: 100, Served: 75, Throttled: 25, ThrottledShare: .25, Latency: &latency, LatencyAll: latency},
 	}}
 	for _, row := range []struct {
@@ -65,17 +66,17 @@ steps:
   - {at: 1s, search: multi, searches: 2}
   - {at: 1s, search: again, every: 1s, times: 3}
 `
-	search := func(status int, took time.Duration, e scenario.Failure) scenario.SearchAnswer {
-		return scenario.SearchAnswer{Answer: scenario.Answer{Status: status, Took: took, Node: "m1", Error: e}}
+	search := func(status int, took time.Duration, e expression.Failure) expression.SearchAnswer {
+		return expression.SearchAnswer{Answer: scenario.Answer{Status: status, Took: took, Node: "m1", Error: e}}
 	}
-	env := scenario.Env{
+	env := expression.Env{
 		Answers: map[string]any{
-			"ok": search(200, time.Millisecond, scenario.Failure{}), "slow": search(200, time.Second, scenario.Failure{}),
-			"reset":     search(0, time.Millisecond, scenario.Failure{Reason: "connection reset"}),
-			"throttled": search(429, time.Millisecond, scenario.Failure{Type: "rejected", Reason: "full"}),
+			"ok": search(200, time.Millisecond, expression.Failure{}), "slow": search(200, time.Second, expression.Failure{}),
+			"reset":     search(0, time.Millisecond, expression.Failure{Reason: "connection reset"}),
+			"throttled": search(429, time.Millisecond, expression.Failure{Type: "rejected", Reason: "full"}),
 		},
-		Loads: map[string]scenario.LoadAnswer{"a": {Sent: 10, Attempts: 30, Served: 5, Refused: 5, Throttled: 5, ThrottledShare: .5}, "busy": {Sent: 2}},
-		State: func(string) (scenario.NodeState, error) { return scenario.NodeState{Leader: "m1"}, nil },
+		Loads: map[string]expression.LoadAnswer{"a": {Sent: 10, Attempts: 30, Served: 5, Refused: 5, Throttled: 5, ThrottledShare: .5}, "busy": {Sent: 2}},
+		State: func(string) (expression.NodeState, error) { return expression.NodeState{Leader: "m1"}, nil },
 	}
 	for _, row := range []struct {
 		text    string
@@ -169,7 +170,7 @@ steps:
 
 func TestPendingStatusWarnsIfItDecides(t *testing.T) {
 	f := parse(t, "steps: [{at: 1s, search: ok}, {at: 1s, search: a}, {at: 1s, search: b}]")
-	env := scenario.Env{Answers: map[string]any{"ok": scenario.SearchAnswer{Answer: scenario.Answer{Status: 200}}}}
+	env := expression.Env{Answers: map[string]any{"ok": expression.SearchAnswer{Answer: scenario.Answer{Status: 200}}}}
 	for text, want := range map[scenario.Expression]int{
 		"a != 429": 1, "a.status < 500": 1, "a not in [429, 503]": 1, "a != ok": 1, "a == b": 2,
 		"ok != 429": 0, "a == 200": 0, "a == 0": 0, "a == 0 or a == 200": 0, "a == 200 or ok == 200": 0,
