@@ -4,8 +4,8 @@ import (
 	"iter"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/sim/check/limiterjudge"
 	"github.com/wlmsim/wlmsim/sim/history"
-	"github.com/wlmsim/wlmsim/sim/internal/limiterjudge"
 )
 
 // limiterGrants follows the permits that a test's own [wlm.Limiter] grants, to find a permit that was granted

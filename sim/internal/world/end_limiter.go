@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/check"
-	"github.com/wlmsim/wlmsim/sim/internal/limiterjudge"
+	"github.com/wlmsim/wlmsim/sim/check/limiterjudge"
 	"github.com/wlmsim/wlmsim/sim/internal/player"
 	"github.com/wlmsim/wlmsim/wlm"
 )

@@ -13,8 +13,8 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/internal/goruntime/gotest"
+	"github.com/wlmsim/wlmsim/sim/check/limiterjudge"
 	"github.com/wlmsim/wlmsim/sim/interleave"
-	"github.com/wlmsim/wlmsim/sim/internal/limiterjudge"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 

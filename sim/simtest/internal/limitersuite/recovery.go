@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/sim/internal/limiterjudge"
+	"github.com/wlmsim/wlmsim/sim/check/limiterjudge"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wlmsim/wlmsim/sim/internal/limiterjudge"
+	"github.com/wlmsim/wlmsim/sim/check/limiterjudge"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/sim/internal/limiterjudge"
+	"github.com/wlmsim/wlmsim/sim/check/limiterjudge"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/wlmsim/wlmsim/sim/check/limiterjudge"
 	"github.com/wlmsim/wlmsim/sim/interleave"
-	"github.com/wlmsim/wlmsim/sim/internal/limiterjudge"
 )
 
 // A limiter that holds permits back may let a search wait until its timeout, even while no permit is held. From

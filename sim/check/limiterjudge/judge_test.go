@@ -13,7 +13,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/internal/goruntime/synctest"
-	"github.com/wlmsim/wlmsim/sim/internal/limiterjudge"
+	"github.com/wlmsim/wlmsim/sim/check/limiterjudge"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
