@@ -7,6 +7,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/wlm"
 )
 
 // limitLog records how the limits of a cluster's groups change, for the charts of a report. The
@@ -21,7 +22,7 @@ type limitLog struct {
 
 // see records the limits of a state that a node is about to publish, unless it has already recorded
 // that state or a later one.
-func (l *limitLog) see(s *cluster.State) {
+func (l *limitLog) see(switches *wlm.Switches, s *cluster.State) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if s.Version() <= l.version {
@@ -31,7 +32,7 @@ func (l *limitLog) see(s *cluster.State) {
 	for id := range l.current {
 		next[id] = result.GroupLimit{Group: id}
 	}
-	for _, limit := range result.LimitsInForce(s) {
+	for _, limit := range result.LimitsInForce(switches, s) {
 		next[limit.Group] = limit
 	}
 	for _, id := range slices.Sorted(maps.Keys(next)) {

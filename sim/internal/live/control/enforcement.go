@@ -1,27 +1,33 @@
 package control
 
 import (
+	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/internal/throttleby"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// whyIgnored returns [Group.NotEnforced] for a group that has a limit. After a restart with other flags, a stored
+// whyIgnored returns [Group.NotEnforced] for a group in a cluster state. After a restart with other flags, a stored
 // limit can be invalid under the new profile, or apply to no search because of --no-principals.
-func (a Agent) whyIgnored(g *cluster.Group) string {
-	switches := &a.Node.Throttle().Switches
-	if faults := g.Faults(switches.DimensionKey); len(faults) > 0 {
+func (a Agent) whyIgnored(g *cluster.Group, state *cluster.State) string {
+	on := wlm.ConditionsIn(state)
+	on.Off = false // [NotEnforced] names the WLM mode once for all groups.
+	limit, err := a.Node.Throttle().Switches.LimitOf(g, on)
+	if invalid, is := errors.AsType[wlm.InvalidGroupError](err); is {
 		return fmt.Sprintf("group %q has stored settings that are invalid under this --profile or --strict (%s); set its limit again, or if that fails, first set it to 0",
-			g.Name, strings.Join(faults, "; "))
+			g.Name, invalid)
 	}
-	by, perPrincipal := throttleby.Lookup(g.Throttling.Dimension())
+	if errors.Is(err, wlm.ErrNoOwner) {
+		return fmt.Sprintf("group %q has only a shared limit, and the cluster has no data node to grant its permits", g.Name)
+	}
+
+	by, perPrincipal := throttleby.Lookup(limit.By)
 	if a.NoPrincipals && perPrincipal && by.Source != throttleby.Request {
 		return fmt.Sprintf("group %q is limited by %s, but with --no-principals no search has a %s", g.Name, by.Key, by.Noun)
 	}
-	if g.ResiliencyMode == cluster.Monitor && switches.Monitor == wlm.MonitorObserves {
+	if limit.Monitored {
 		return fmt.Sprintf("group %q has resiliency_mode monitor, so searches over its limit run without a permit", g.Name)
 	}
 	return ""

@@ -77,10 +77,15 @@ func (t *Tracker) Limit(p *Process, group string) (limit result.GroupLimit, know
 	if !p.Published || p.unlimited || group == cluster.DefaultGroupID {
 		return result.GroupLimit{Group: group}, p.Published
 	}
+	return t.LimitAt(group, p.Version)
+}
+
+// LimitAt is [Tracker.Limit] for a version of the cluster state, such as the one that a search has read.
+func (t *Tracker) LimitAt(group string, version uint64) (limit result.GroupLimit, known bool) {
 	if t.limits.recorded != nil {
-		return t.limits.recorded(group, p.Version)
+		return t.limits.recorded(group, version)
 	}
-	if read, found := t.limits.lastRead[group]; found && read.Version == p.Version {
+	if read, found := t.limits.lastRead[group]; found && read.Version == version {
 		return read.GroupLimit, true
 	}
 	return result.GroupLimit{Group: group}, false

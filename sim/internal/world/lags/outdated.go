@@ -16,28 +16,19 @@ const notableAfter = 250 * time.Millisecond
 
 // limit has the settings of a group that decide whether a search is throttled. The zero value is no limit.
 type limit struct {
-	result.GroupLimit // The field Group is left empty.
-	monitored         bool
+	result.GroupLimit
 }
 
 // limitIn returns a group's limit in a cluster state.
 func (t *Tracker) limitIn(s *cluster.State, group string) limit {
-	g := s.Group(group)
-	if g == nil || s.Mode() != cluster.Enabled {
-		return limit{}
-	}
-	node, shared := g.Throttling.Limits()
-	if node+shared == 0 {
-		return limit{}
-	}
-	monitored := g.ResiliencyMode == cluster.Monitor && t.switches.Monitor == wlm.MonitorObserves
-	return limit{result.LimitOf("", g.Throttling), monitored}
+	inForce, _ := result.LimitInForce(&t.switches, s.Group(group), wlm.ConditionsIn(s)) // It is zero if none applies.
+	return limit{inForce}
 }
 
 // String returns a text such as "10 per node, by username", as in the table of loads.
 func (l limit) String() string {
 	text := l.LimitText()
-	if l.monitored {
+	if l.Monitored {
 		text += " (monitored)"
 	}
 	return text
@@ -45,7 +36,7 @@ func (l limit) String() string {
 
 // changedLimits returns the IDs of the groups whose limits differ between two states, and of all deleted groups.
 func (t *Tracker) changedLimits(prev, next *cluster.State) (groups []string) {
-	if prev.Mode() == next.Mode() && slices.Equal(prev.Groups(), next.Groups()) {
+	if prev.Mode() == next.Mode() && prev.HasOwners() == next.HasOwners() && slices.Equal(prev.Groups(), next.Groups()) {
 		return nil
 	}
 	for _, g := range next.Groups() {

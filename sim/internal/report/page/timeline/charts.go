@@ -23,7 +23,7 @@ type Bucket struct {
 	// Throttled counts the throttled attempts whose last request for a permit went to this bucket.
 	Throttled int     `json:"throttled"`
 	Held      []Point `json:"held"`  // the permits that a node counts
-	Limit     []Point `json:"limit"` // 0 stands for no limit.
+	Limit     []Point `json:"limit"` // 0 stands for no limit, and for one that is only monitored.
 	// WithUncounted adds to Held the permits of running searches that no owner counts any longer. Its value is 0
 	// while there are no such permits, and it is nil if there never are any. See [sharedHold].
 	WithUncounted []Point `json:"with_uncounted,omitempty"`
@@ -161,7 +161,11 @@ func (cs *charts) request(e *history.Event, node string, c *Client) {
 	// requests are the only evidence that a limit has changed.
 	if b.Limit == nil || e.Version >= group.version {
 		group.version = max(group.version, e.Version)
-		b.setLimit(e.At, e.Limit)
+		if limit, _ := cs.nodes.LimitAt(e.Group, e.Version); limit.Monitored {
+			b.setLimit(e.At, 0)
+		} else {
+			b.setLimit(e.At, e.Limit)
+		}
 	}
 }
 
@@ -180,7 +184,7 @@ func (cs *charts) followLimits(published *history.Event, node string) {
 		group.version = published.Version
 		for _, b := range group.buckets {
 			switch {
-			case b.by != limit.By:
+			case b.by != limit.By, limit.Monitored:
 				b.setLimit(published.At, 0)
 			case b.Shared:
 				b.setLimit(published.At, limit.SharedLimit)

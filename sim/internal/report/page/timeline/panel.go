@@ -187,7 +187,7 @@ func describeLimits(limit result.GroupLimit, known bool) string {
 	case parts == nil:
 		return "no limit"
 	}
-	return strings.Join(parts, " and ") + per(limit.By)
+	return strings.Join(parts, " and ") + per(limit.By) + ifMonitored(limit)
 }
 
 // describeLimitOf returns the text about the limit that is shown beside the holders of a bucket. The holders keep
@@ -208,7 +208,14 @@ func describeLimitOf(b *nodestate.Bucket, by cluster.Attribute, limit result.Gro
 	case len(b.Permits) > most:
 		noun = "over the " + noun
 	}
-	return noun + " " + strconv.Itoa(most) + per(by)
+	return noun + " " + strconv.Itoa(most) + per(by) + ifMonitored(limit)
+}
+
+func ifMonitored(limit result.GroupLimit) string {
+	if limit.Monitored {
+		return " (only monitored)"
+	}
+	return ""
 }
 
 func per(by cluster.Attribute) string {

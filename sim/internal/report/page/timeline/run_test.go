@@ -108,6 +108,22 @@ func TestRowsSayWhatTheRunShows(t *testing.T) {
 		never                   string
 	}{
 		{
+			"a monitored limit is not in force", "", small + `groups: {g: {node_limit: 1, resiliency_mode: monitor}}
+steps:
+  - {at: 1s, search: a, group: g, via: m1, takes: 9s}
+  - {at: 2s, put_group: g, resiliency_mode: enforced}
+  - {at: 3s, search: b, group: g, via: m1}`,
+			[]string{`^a acquires.*\[a\] limit 1 \(only monitored\)$`, `^b is throttled.*\[a\] limit 1$`, `^chart g on m1.* limit \[0 1\]`}, "",
+		},
+		{
+			"a shared limit without an owner is not in force", "", `cluster: {managers: 1, data: 1}
+groups: {g: {node_limit: 1, shared_limit: 5}}
+steps:
+  - {at: 1s, leave: d1}
+  - {at: 9s, search: a, group: g, via: m1}`,
+			[]string{`^a .* limit 1$`}, `^a .*shared limit`,
+		},
+		{
 			name: "a lost 429", profile: "submitted", scenario: "lag/a-rejection-survives-a-change-of-the-counters.yaml",
 			want:  []string{`begins to change its map of counters`, `^!second is over the limit, but is admitted`, `^second gets 200`, `^chart busy on m1: 0 attempts throttled`},
 			never: `is throttled`,
