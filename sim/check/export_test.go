@@ -25,10 +25,10 @@ func NewBucketsDistinct(most int) Check {
 	return c
 }
 
-// Forget makes the checks of a set lack a key or an attribute of throttling, as they lack a new one.
+// Forget makes the checks of a set lack a field or an attribute of a group, as they lack a new one.
 func (s *Set) Forget(word string) {
 	v := &s.model.vocabulary
-	v.keys = slices.DeleteFunc(slices.Clone(v.keys), func(key string) bool { return key == word })
+	v.fields = slices.DeleteFunc(slices.Clone(v.fields), func(path string) bool { return path == word })
 	v.attributes = slices.DeleteFunc(slices.Clone(v.attributes), func(a cluster.Attribute) bool { return string(a) == word })
 }
 

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -10,38 +11,62 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// vocabulary lists the throttling settings whose meaning this package implements.
+// vocabulary lists the fields and attributes of a workload group whose meaning this package implements.
 type vocabulary struct {
-	keys       []string
+	// fields has the path of each field in a group's JSON. An object's own fields must be listed too.
+	fields     []string
 	attributes []cluster.Attribute
 }
 
-// implemented lists the keys and attributes that the checks know. It is deliberately not derived from the tables
-// that the nodes use, so that a new setting makes the checks inconclusive instead of being ignored. Add a key or
+// implemented lists the fields and attributes that the checks know. It is deliberately not derived from the tables
+// that the nodes use, so that a new field makes the checks inconclusive instead of being ignored. Add a field or
 // an attribute here once decision.go and the checks in [readsSettings] know what it means.
 var implemented = vocabulary{
-	keys:       []string{"attribute", "by", "node_limit", "shared_limit"},
+	fields: []string{
+		"_id", "name", "resiliency_mode", "resource_limits", "settings", "updated_at",
+		"throttling", "throttling.attribute", "throttling.by", "throttling.node_limit", "throttling.shared_limit",
+	},
 	attributes: []cluster.Attribute{cluster.ByGroup, cluster.ByUsername, cluster.ByRole},
 }
 
-// readsSettings lists the invariants whose checks use a group's throttling settings to decide what a node must do.
+// readsSettings lists the invariants whose checks use a group's settings to decide what a node must do.
 // If a group has a setting that these checks do not know, they could fail a correct node, or pass a wrong one.
 var readsSettings = []scenario.Invariant{
 	scenario.PermitsBounded, scenario.PermitsRequired, scenario.RejectionJustified, scenario.BucketsDistinct,
 	scenario.AdmissionMatches, scenario.GrantsMatch, scenario.StatsMatch,
 }
 
-// lacks returns a phrase such as "the key burst" if t has a key or an attribute that v does not list. Otherwise it
-// returns "".
-func (v vocabulary) lacks(t *cluster.Throttling) string {
-	for field, value := range reflect.ValueOf(t).Elem().Fields() {
-		key, _, _ := strings.Cut(field.Tag.Get("json"), ",")
-		if !value.IsZero() && !slices.Contains(v.keys, key) {
-			return "the key " + key
-		}
+// lacks returns a phrase such as "the field throttling.burst" if g has a field or an attribute that v does not list.
+// Otherwise it returns "".
+func (v vocabulary) lacks(g *cluster.Group) string {
+	if path := v.unknownField("", reflect.ValueOf(g)); path != "" {
+		return "the field " + path
 	}
-	if by := t.Dimension(); !slices.Contains(v.attributes, by) {
-		return "the attribute " + string(by)
+	if g.Throttling != nil && !slices.Contains(v.attributes, g.Throttling.Dimension()) {
+		return "the attribute " + string(g.Throttling.Dimension())
+	}
+	return ""
+}
+
+// unknownField returns the path of the first field that is set in a struct, or in a struct within it, and that v does
+// not list. It returns "" if there is none, or if value is neither a struct nor a pointer to one. The paths of the
+// struct's own fields begin with prefix.
+func (v vocabulary) unknownField(prefix string, value reflect.Value) string {
+	if value = reflect.Indirect(value); value.Kind() != reflect.Struct {
+		return ""
+	}
+	for field, inner := range value.Fields() {
+		if inner.IsZero() {
+			continue
+		}
+		key, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+		path := prefix + cmp.Or(key, field.Name)
+		if !slices.Contains(v.fields, path) {
+			return path
+		}
+		if unknown := v.unknownField(path+".", inner); unknown != "" {
+			return unknown
+		}
 	}
 	return ""
 }
@@ -53,17 +78,17 @@ func (m *model) findUnknownSettingLocked(prev, next *cluster.State) {
 		return
 	}
 	for _, g := range next.Groups() {
-		if g.Throttling == nil || prev.Group(g.ID) == g {
+		if prev.Group(g.ID) == g {
 			continue
 		}
-		if setting := m.vocabulary.lacks(g.Throttling); setting != "" && m.isValid(g) {
-			m.unknownSetting = fmt.Sprintf("%s, by which group %s is throttled", setting, g.Name)
+		if setting := m.vocabulary.lacks(g); setting != "" && m.isValid(g) {
+			m.unknownSetting = fmt.Sprintf("%s of group %s", setting, g.Name)
 			return
 		}
 	}
 }
 
-// restsOnUnknownLocked reports whether a result is unreliable, because its check reads throttling settings and some
+// restsOnUnknownLocked reports whether a result is unreliable, because its check reads the settings of groups and some
 // group has a setting that the checks do not know.
 func (m *model) restsOnUnknownLocked(r Result) bool {
 	return m.unknownSetting != "" && slices.Contains(readsSettings, scenario.Invariant(r.Name))

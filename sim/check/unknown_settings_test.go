@@ -25,10 +25,12 @@ func TestUnknownSettingIsInconclusiveInsteadOfFailed(t *testing.T) {
 		verdict   check.Verdict
 		message   string
 	}{
-		{"shared_limit", check.Failed, "over the limit"},
+		{"throttling.shared_limit", check.Failed, "over the limit"},
+		{"settings", check.Failed, "over the limit"},
 		{"username", check.Failed, "over the limit"},
-		{"node_limit", check.Inconclusive, "the checks do not know the key node_limit, by which group web is throttled"},
-		{"role", check.Inconclusive, "the checks do not know the attribute role, by which group web is throttled"},
+		{"throttling.node_limit", check.Inconclusive, "the checks do not know the field throttling.node_limit of group web"},
+		{"resource_limits", check.Inconclusive, "the checks do not know the field resource_limits of group web"},
+		{"role", check.Inconclusive, "the checks do not know the attribute role of group web"},
 	} {
 		t.Run(row.forgotten, func(t *testing.T) {
 			set := check.NewSet(wlm.Switches{DimensionKey: cluster.KeyBy}, scenario.PermitsBounded, scenario.RejectionAttribution)
@@ -42,6 +44,19 @@ func TestUnknownSettingIsInconclusiveInsteadOfFailed(t *testing.T) {
 			require.Equal(t, check.Failed, results[1].Verdict, results[1].Message)
 		})
 	}
+}
+
+// A field beside throttling, such as a queue, may also matter in a group that has no limit.
+func TestUnknownFieldOfAGroupWithoutThrottlingIsInconclusive(t *testing.T) {
+	state, err := cluster.Apply(cluster.Empty(), cluster.KeyBy.Create(cluster.Group{
+		ID: "AAAAAAAAAAAAAAAAAAAAAA", Name: "web", ResiliencyMode: cluster.Enforced, UpdatedAt: 1,
+		ResourceLimits: map[string]float64{"cpu": 0.1},
+	}))
+	require.NoError(t, err)
+	set := check.NewSet(wlm.Switches{DimensionKey: cluster.KeyBy}, scenario.PermitsBounded)
+	set.Forget("resiliency_mode")
+	set.Witness("m1", 1).Applying(state)
+	require.Equal(t, check.Inconclusive, set.Finish(facts())[0].Verdict)
 }
 
 // Without a witness, only the node's own event names the attribute.
