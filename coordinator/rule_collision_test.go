@@ -13,7 +13,7 @@ import (
 
 // In Java, the hash of a single letter is its code. So "a" and "q" share one of 16 slots.
 func TestCollisionNeedsACandidateAndABystanderInOneSlot(t *testing.T) {
-	switches, err := wlm.Profile("3.10")
+	switches, err := wlm.SwitchesOf("3.10")
 	require.NoError(t, err)
 	for _, row := range []struct {
 		name, wide, narrow, bystander, user string

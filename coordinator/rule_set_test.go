@@ -19,7 +19,7 @@ import (
 )
 
 func releasedSwitches(t testing.TB) *wlm.Switches {
-	switches, err := wlm.Profile(wlm.Profile310)
+	switches, err := wlm.SwitchesOf(wlm.Profile310)
 	require.NoError(t, err)
 	return &switches
 }

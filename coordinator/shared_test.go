@@ -27,7 +27,7 @@ func (silentOwners) Acquire(ctx context.Context, _ string, _ wlm.SharedRequest) 
 func (silentOwners) Release(string, wlm.SharedRequest) {}
 
 func TestCancelledSearchStillWaitsForTheOwner(t *testing.T) {
-	switches, err := wlm.Profile(wlm.Profile310)
+	switches, err := wlm.SwitchesOf(wlm.Profile310)
 	require.NoError(t, err)
 	w := newWorld(t, options{wlm: wlm.Config{Switches: switches, Node: "n1", Owners: silentOwners{}}})
 	limit := int64(1)

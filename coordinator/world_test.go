@@ -285,7 +285,7 @@ func headerCarrierConfig(t testing.TB) wlm.Config {
 // reviewedWith returns the throttle's config of profile reviewed with one switch
 // set.
 func reviewedWith(t testing.TB, name, value string) wlm.Config {
-	s, err := wlm.Profile(wlm.ProfileReviewed)
+	s, err := wlm.SwitchesOf(wlm.ProfileReviewed)
 	require.NoError(t, err)
 	s, err = s.With(name, value)
 	require.NoError(t, err)
@@ -294,7 +294,7 @@ func reviewedWith(t testing.TB, name, value string) wlm.Config {
 
 // profileConfig returns the throttle's config of a profile.
 func profileConfig(t testing.TB, name string) wlm.Config {
-	s, err := wlm.Profile(name)
+	s, err := wlm.SwitchesOf(name)
 	require.NoError(t, err)
 	return wlm.Config{Switches: s}
 }

@@ -14,7 +14,7 @@ func ExampleTag() {
 		{WorkloadGroup: "shop", IndexPatterns: []string{"orders"}},
 	}
 	for _, profile := range []string{wlm.Profile310, wlm.ProfileReviewed} {
-		switches, _ := wlm.Profile(profile)
+		switches, _ := wlm.SwitchesOf(profile)
 		job := rulemodel.Tag(rules, switches, wlm.Principal{User: "etl_night"}, "orders")
 		person := rulemodel.Tag(rules, switches, wlm.Principal{User: "alice"}, "orders-old")
 		fmt.Printf("%s: %q %q\n", profile, job, person)

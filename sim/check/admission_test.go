@@ -17,7 +17,7 @@ import (
 
 func TestAdmissionMatchesGivesTheReasonOfTheModel(t *testing.T) {
 	const id = "AAAAAAAAAAAAAAAAAAAAAA"
-	switches, _ := wlm.Profile(wlm.Profile310) // a known name
+	switches, _ := wlm.SwitchesOf(wlm.Profile310) // a known name
 	for reason, row := range map[string]struct {
 		mode     string
 		by       cluster.Attribute

@@ -136,8 +136,8 @@ func TestAKnownBugIsAnExpectedFailureOnlyInItsWindow(t *testing.T) {
 		})
 	}
 
-	for _, profile := range wlm.Profiles() {
-		s, err := wlm.Profile(profile)
+	for _, profile := range wlm.ProfileNames() {
+		s, err := wlm.SwitchesOf(profile)
 		require.NoError(t, err)
 		for _, b := range check.KnownBugs(s) {
 			fromFacts := b.Window == check.AnyTime || b.Window == check.KeysOfBuckets || b.Window == check.MessagesLost // no events show these
@@ -169,7 +169,7 @@ func TestEachKnownBugHasItsOwnExampleAndCount(t *testing.T) {
 }
 
 func TestTheReviewedProfileHasNoKnownBugs(t *testing.T) {
-	s, err := wlm.Profile(wlm.ProfileReviewed)
+	s, err := wlm.SwitchesOf(wlm.ProfileReviewed)
 	require.NoError(t, err)
 	require.Empty(t, check.KnownBugs(s))
 }

@@ -30,7 +30,7 @@ func slowLink(sides history.Sides, latency time.Duration) history.Event {
 // refusedRequestVerdict returns the verdict on a request of m1 for a shared permit, which the owner d1 refuses as busy.
 // That happens a minute after time 0, while backlog other messages are in flight.
 func refusedRequestVerdict(before []history.Event, backlog int) check.Verdict {
-	switches, _ := wlm.Profile(wlm.Profile310)
+	switches, _ := wlm.SwitchesOf(wlm.Profile310)
 	set := check.NewSet(switches, scenario.RejectionJustified)
 	observeAll(set, before)
 

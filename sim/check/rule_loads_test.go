@@ -129,7 +129,7 @@ func TestRuleBugIsExcusedOnlyAsModelled(t *testing.T) {
 		{"enabled and refreshed", func(r *ruleRun) { frozen(r); r.setMode("enabled"); r.refresh() }, "a", ""},
 	}
 
-	switches, err := wlm.Profile(wlm.Profile310)
+	switches, err := wlm.SwitchesOf(wlm.Profile310)
 	require.NoError(t, err)
 	shown := map[check.Window]bool{"": true}
 	for _, row := range rows {

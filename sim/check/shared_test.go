@@ -14,7 +14,7 @@ import (
 )
 
 func released310(t *testing.T) wlm.Switches {
-	s, err := wlm.Profile(wlm.Profile310)
+	s, err := wlm.SwitchesOf(wlm.Profile310)
 	require.NoError(t, err)
 	return s
 }

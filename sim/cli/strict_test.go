@@ -16,9 +16,9 @@ func TestStrictRefusesAttribute(t *testing.T) {
 	throttling := &cluster.Throttling{Attribute: cluster.ByUsername, NodeLimit: &limit}
 	for strict, want := range map[bool]string{false: "", true: "Unknown throttle setting: attribute"} {
 		f := nodeFlags{profile: wlm.Profile310, strict: strict}
-		s, err := f.readSwitches()
+		p, err := f.readProfile()
 		require.NoError(t, err)
-		err = s.DimensionKey.Check(throttling)
+		err = p.Switches.DimensionKey.Check(throttling)
 		if want == "" {
 			require.NoError(t, err)
 		} else {

@@ -141,7 +141,7 @@ func (tc *testCluster) nodeConfig(name string) node.Config {
 	require.NoError(tc.t, err)
 	gossipNet.Packets = packets
 	enabled := string(cluster.Enabled)
-	switches, err := wlm.Profile(wlm.ProfileReviewed)
+	switches, err := wlm.SwitchesOf(wlm.ProfileReviewed)
 	require.NoError(tc.t, err)
 	c := node.Config{
 		Name: name, ID: tc.ids[name], Roles: tc.rolesOf(name), Switches: switches,

@@ -97,7 +97,7 @@ type httpCluster struct {
 func withHTTPCluster(t *testing.T, names, profile string, limit int64, configure func(*node.Config), test func(*httpCluster)) {
 	t.Helper()
 	withCluster(t, names, func(c *node.Config) {
-		switches, err := wlm.Profile(profile)
+		switches, err := wlm.SwitchesOf(profile)
 		require.NoError(t, err)
 		c.Switches = switches
 		if configure != nil {

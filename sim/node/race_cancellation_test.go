@@ -20,7 +20,7 @@ import (
 // node. The item has no task yet, and no invariant may report its cancellation as unexplained.
 func TestItemInheritsAnEarlierCancellationOfItsMultiSearch(t *testing.T) {
 	r := &race{Rand: rand.New(rand.NewPCG(0, 0)), names: sliceOf("m1"), workers: 1, queue: 1, tick: time.Second, mayFail: true}
-	r.switches, _ = wlm.Profile(wlm.Profile310) // The profile exists, so this cannot fail.
+	r.switches, _ = wlm.SwitchesOf(wlm.Profile310) // The profile exists, so this cannot fail.
 	r.limits = cluster.Throttling{Attribute: cluster.ByGroup, NodeLimit: new(int64(1))}
 	r.state = stateAfter(t, r.initialCommands()...)
 	multiSearch := func(a *actor) {

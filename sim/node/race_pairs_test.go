@@ -194,7 +194,7 @@ func startThrottle(t testing.TB, state *cluster.State, config wlm.Config) *owner
 }
 
 func exactSwitches() wlm.Switches {
-	switches, _ := wlm.Profile(wlm.Profile310) // The profile exists, so this cannot fail.
+	switches, _ := wlm.SwitchesOf(wlm.Profile310) // The profile exists, so this cannot fail.
 	switches.Acquire = wlm.AcquireExact
 	return switches
 }

@@ -20,7 +20,7 @@ func TestTaggerSkipsNoRuleThatMatchesAnIndex(t *testing.T) {
 		patterns := rapid.SliceOfN(rapid.StringMatching(`[ab*]{1,3}`), 1, 2).Draw(t, "patterns")
 		index := rapid.StringMatching(`[ab]{1,3}\*?(,[ab]{1,3})?`).Draw(t, "index")
 		f := &scenario.File{
-			Profile: rapid.SampledFrom(wlm.Profiles()).Draw(t, "profile"),
+			Profile: rapid.SampledFrom(wlm.ProfileNames()).Draw(t, "profile"),
 			Rules:   []scenario.Rule{{Name: "r", Group: "g", Indices: patterns}},
 		}
 		switches, err := f.NodeSwitches()

@@ -9,7 +9,6 @@ import (
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
-	"github.com/wlmsim/wlmsim/wlm"
 )
 
 // A control is a variant of the failing file that meets the expectation. It has the same steps and loads, but
@@ -37,13 +36,13 @@ func controlSeeds(t *trials, failed *result.Check, campaign []*result.Result) []
 }
 
 // findControl returns a [control] that passes, or nil if there is none. It prefers the control that differs least
-// from the failing file, and so tries these in order. The first is profile "reviewed" in place of "submitted",
-// which removes the bugs that the review of OpenSearch's pull request found. The second is another seed of the
+// from the failing file, and so tries these in order. The first is the profile that fixes the bugs of the
+// file's profile, such as "reviewed" in place of "submitted". The second is another seed of the
 // original file, which may draw other values for its ranges. The third is the failing file without any fault.
 func findControl(t *trials, original, failing *scenario.File, otherSeeds []uint64) *control {
 	first := t.seeds()[:1]
-	if failing.Filled().Profile == wlm.ProfileSubmitted {
-		if c := (&control{file: failing.For(wlm.ProfileReviewed)}); c.passes(t, nil, first) {
+	if profile, err := failing.NodeProfile(); err == nil && profile.FixedIn != "" {
+		if c := (&control{file: failing.For(profile.FixedIn)}); c.passes(t, nil, first) {
 			return c
 		}
 	}

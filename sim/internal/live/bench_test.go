@@ -24,11 +24,11 @@ import (
 const inFlight = 64
 
 func options(t testing.TB) live.NodeOptions {
-	switches, err := wlm.Profile(wlm.ProfileReviewed)
+	profile, err := wlm.ProfileNamed(wlm.ProfileReviewed)
 	require.NoError(t, err)
 	enabled, refresh := string(cluster.Enabled), "1000"
 	return live.NodeOptions{
-		Switches: switches,
+		Profile:  profile,
 		Settings: cluster.SettingsChange{Persistent: map[string]*string{cluster.SettingMode: &enabled, cluster.SettingRuleRefresh: &refresh}},
 	}
 }

@@ -14,9 +14,9 @@ import (
 )
 
 func TestKeptConnectionsLeaveNothingInTheBreaker(t *testing.T) {
-	switches, err := wlm.Profile(wlm.Profile310)
+	profile, err := wlm.ProfileNamed(wlm.Profile310)
 	require.NoError(t, err)
-	o := live.Options{Nodes: 1, HTTP: "127.0.0.1:0", Node: live.NodeOptions{Switches: switches}}
+	o := live.Options{Nodes: 1, HTTP: "127.0.0.1:0", Node: live.NodeOptions{Profile: profile}}
 	o.Node.REST.Breaker = breaker.New(2 << 20)
 	c, err := live.Up(t.Context(), o)
 	require.NoError(t, err)
@@ -41,9 +41,9 @@ func TestKeptConnectionsLeaveNothingInTheBreaker(t *testing.T) {
 }
 
 func TestNodeThatUsesUpTheBreakerLeavesTheOthersServing(t *testing.T) {
-	switches, err := wlm.Profile(wlm.Profile310)
+	profile, err := wlm.ProfileNamed(wlm.Profile310)
 	require.NoError(t, err)
-	o := live.Options{Nodes: 1, Coordinators: 1, HTTP: "127.0.0.1:0", Node: live.NodeOptions{Switches: switches}}
+	o := live.Options{Nodes: 1, Coordinators: 1, HTTP: "127.0.0.1:0", Node: live.NodeOptions{Profile: profile}}
 	o.Node.REST.Breaker = breaker.New(2 << 20)
 	c, err := live.Up(t.Context(), o)
 	require.NoError(t, err)

@@ -34,7 +34,7 @@ func (c *Cluster) Control() (*control.Controller, error) {
 		}
 	}
 	c.controller = control.New(nodes, c.started[0].Links != nil)
-	c.controller.ShowProfile(c.started[0].Switches)
+	c.controller.ShowProfile(c.started[0].Profile)
 	c.controller.ShowDetection(c.started[0].FailureDetection)
 	c.controller.KeepDemoGroups(c.record.DemoGroups, func(ids map[string]string) error {
 		c.record.DemoGroups = ids

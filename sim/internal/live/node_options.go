@@ -33,7 +33,7 @@ type NodeOptions struct {
 	NewCluster     bool
 	DataDir        string // required; created if it does not exist
 	Security       Security
-	Switches       wlm.Switches
+	Profile        wlm.Profile            // Its switches may have been changed. The zero value has no name, and none of the known bugs.
 	Settings       cluster.SettingsChange // initial settings, used only for a new cluster
 	REST           rest.Config            // see [node.Config]
 	Processors     int                    // number of CPUs; 0 means the default of [datanode.Config]
@@ -59,6 +59,7 @@ func (o NodeOptions) withDefaults() NodeOptions {
 	if o.REST.Breaker == nil {
 		o.REST.Breaker = breaker.New(breaker.DefaultLimit)
 	}
+	o.REST.Version = o.Profile.Version
 	o.HTTP = cmp.Or(o.HTTP, anyLoopbackPort)
 	o.Gossip = cmp.Or(o.Gossip, anyLoopbackPort)
 	o.FailureDetection = cmp.Or(o.FailureDetection, node.DetectOpenSearch)

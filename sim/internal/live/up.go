@@ -150,7 +150,7 @@ func Up(ctx context.Context, o Options) (*Cluster, error) {
 		}
 	}
 
-	c := &Cluster{Places: places, form: o.Node.Switches.DimensionKey, startMember: o.Process, barrier: o.Node.HTTPBarrier}
+	c := &Cluster{Places: places, form: o.Node.Profile.Switches.DimensionKey, startMember: o.Process, barrier: o.Node.HTTPBarrier}
 	if o.DataDir == "" {
 		dir, err := os.MkdirTemp("", "wlmsim-up-")
 		if err != nil {

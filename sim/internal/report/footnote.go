@@ -38,17 +38,19 @@ const (
 		"The tables count each search once, by its final result."
 )
 
-// explainTerms writes the last footnotes of a report. They explain the profiles "submitted" and "reviewed", whose
-// names do not say which code they imitate. For an exploration that has passed, a footnote only points to the help.
+// explainTerms writes the last footnotes of a report. They say which code each profile imitates, unless that is the
+// default. For an exploration that has passed, a footnote only points to the help.
 func (p *printer) explainTerms(results []*result.Result) {
+	profiles := wlm.Profiles()
 	for _, r := range results {
-		switch {
-		case p.leavesTermsToHelp(r):
+		if p.leavesTermsToHelp(r) {
 			p.explain(aboutExploreHelp)
-		case r.Profile == wlm.ProfileSubmitted:
-			p.explain(`Profile "submitted" imitates the pull request that adds throttling to OpenSearch, as it was before code review.`)
-		case r.Profile == wlm.ProfileReviewed:
-			p.explain(`Profile "reviewed" imitates the pull request that adds throttling to OpenSearch, with its review's comments applied.`)
+			continue
+		}
+		for _, profile := range profiles {
+			if profile.Name == r.Profile && !profile.IsDefault() {
+				p.explain(footnote(profile.About))
+			}
 		}
 	}
 }

@@ -80,8 +80,8 @@ func TestOnlyAReleasedBugIsOneOfOpenSearch(t *testing.T) {
 
 func TestEveryBugThatASwitchTurnsOnSaysWhoseItIs(t *testing.T) {
 	testenv.Slow(t)
-	for _, profile := range wlm.Profiles() {
-		base, err := wlm.Profile(profile)
+	for _, profile := range wlm.ProfileNames() {
+		base, err := wlm.SwitchesOf(profile)
 		require.NoError(t, err)
 		for _, name := range base.Names() {
 			for _, value := range base.Values(name) {

@@ -79,11 +79,11 @@ expect:
 	simulated, err := world.Run(f, world.Options{})
 	require.NoError(t, err)
 
-	switches, err := wlm.Profile(wlm.Profile310)
+	profile, err := wlm.ProfileNamed(wlm.Profile310)
 	require.NoError(t, err)
 	enabled := string(cluster.Enabled)
 	c, err := live.Up(ctx, live.Options{Places: live.PlacesOf(f.Filled()), HTTP: "127.0.0.1:0", Node: live.NodeOptions{
-		Switches: switches, REST: rest.Config{AllowHolds: true},
+		Profile: profile, REST: rest.Config{AllowHolds: true},
 		Settings: cluster.SettingsChange{Persistent: map[string]*string{cluster.SettingMode: &enabled}},
 	}})
 	require.NoError(t, err)

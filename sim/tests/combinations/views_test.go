@@ -27,7 +27,7 @@ type variant struct{ profile, detection string }
 func (v variant) String() string { return v.profile + "," + v.detection }
 
 func allVariants() (all []variant) {
-	for _, profile := range wlm.Profiles() {
+	for _, profile := range wlm.ProfileNames() {
 		for _, detection := range []string{"fast", "opensearch"} {
 			all = append(all, variant{profile, detection})
 		}

@@ -113,7 +113,7 @@ type difference struct{ name, value, reviewed string }
 func differences(t *testing.T) (all []difference) {
 	t.Helper()
 	reviewed := profile(t, wlm.ProfileReviewed)
-	for _, p := range wlm.Profiles() {
+	for _, p := range wlm.ProfileNames() {
 		s := profile(t, p)
 		for _, name := range s.Names() {
 			d := difference{name, s.Get(name), reviewed.Get(name)}
@@ -188,7 +188,7 @@ func TestASwitchWithoutARegressionIsNoticed(t *testing.T) {
 
 func profile(t *testing.T, name string) wlm.Switches {
 	t.Helper()
-	s, err := wlm.Profile(name)
+	s, err := wlm.SwitchesOf(name)
 	require.NoError(t, err)
 	return s
 }

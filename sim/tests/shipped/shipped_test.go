@@ -81,7 +81,7 @@ func profilesOf(f *scenario.File) []string {
 	if slices.ContainsFunc(f.Groups, func(g scenario.Group) bool { return g.SharedLimit > 0 }) {
 		return nil
 	}
-	return slices.DeleteFunc(wlm.Profiles(), func(profile string) bool {
+	return slices.DeleteFunc(wlm.ProfileNames(), func(profile string) bool {
 		_, differs := f.Under[profile]
 		return profile == f.Filled().Profile || !differs && !testenv.Soak()
 	})

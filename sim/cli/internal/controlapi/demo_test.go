@@ -24,7 +24,7 @@ func (before beforeRequest) RoundTrip(r *http.Request) (*http.Response, error) {
 // A reload of the page disconnects the client. The browser's tests cannot choose the moment, so this one does.
 func TestDemonstrationIsUndoneIfItsClientDisconnects(t *testing.T) {
 	f := start(t, wlm.Profile310)
-	switches, err := wlm.Profile(wlm.Profile310)
+	switches, err := wlm.SwitchesOf(wlm.Profile310)
 	require.NoError(t, err)
 	for _, row := range []struct{ name, demo, path string }{
 		{"before the earlier limit", "uncounted-429s", "/workload_group"},

@@ -30,10 +30,10 @@ func (g gate) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 func TestLimitBesideQueuedUpdates(t *testing.T) {
-	for _, profile := range wlm.Profiles() {
+	for _, profile := range wlm.ProfileNames() {
 		t.Run(profile, func(t *testing.T) {
 			other := start(t, profile)
-			switches, err := wlm.Profile(profile)
+			switches, err := wlm.SwitchesOf(profile)
 			require.NoError(t, err)
 			g := gate{make(chan chan struct{}, 1)}
 			config := controlapi.Config{Controller: other.Controller, Switches: switches, Nodes: &http.Client{Transport: g}}

@@ -27,15 +27,15 @@ type fixture struct {
 }
 
 func start(t *testing.T, profile string) fixture {
-	switches, err := wlm.Profile(profile)
+	row, err := wlm.ProfileNamed(profile)
 	require.NoError(t, err)
-	c, err := live.Up(t.Context(), live.Options{Nodes: 1, HTTP: "127.0.0.1:0", Node: live.NodeOptions{Switches: switches, Settings: live.Settings(), Links: livenet.Links{}}})
+	c, err := live.Up(t.Context(), live.Options{Nodes: 1, HTTP: "127.0.0.1:0", Node: live.NodeOptions{Profile: row, Settings: live.Settings(), Links: livenet.Links{}}})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, c.Close()) })
 	require.NoError(t, c.CreateIndex(t.Context(), cluster.CreateIndex{Name: "logs", UUID: strings.Repeat("x", 22), Shards: 1}))
 	controller, err := c.Control()
 	require.NoError(t, err)
-	config := controlapi.Config{Controller: controller, Switches: switches, Nodes: &http.Client{}, Loads: &http.Client{}, Index: "logs"}
+	config := controlapi.Config{Controller: controller, Switches: row.Switches, Nodes: &http.Client{}, Loads: &http.Client{}, Index: "logs"}
 	return fixture{controller, controlapi.New(config).Handler}
 }
 
@@ -98,7 +98,7 @@ func TestInvalidRequestsSayWhy(t *testing.T) {
 }
 
 func TestLimitCreatesChangesAndRemovesUnderEveryProfile(t *testing.T) {
-	for _, profile := range wlm.Profiles() {
+	for _, profile := range wlm.ProfileNames() {
 		f := start(t, profile)
 		for _, row := range []struct {
 			fields string

@@ -50,7 +50,7 @@ func TestStartSaysWhatANodeWaitsFor(t *testing.T) {
 		require.NoError(t, err)
 		packets, err := host.ListenPacket(9400)
 		require.NoError(t, err)
-		switches, err := wlm.Profile(wlm.ProfileReviewed)
+		switches, err := wlm.SwitchesOf(wlm.ProfileReviewed)
 		require.NoError(t, err)
 		meter := &control.Meter{}
 		n, err := node.Start(node.Config{

@@ -1,7 +1,6 @@
 package control
 
 import (
-	"cmp"
 	"fmt"
 	"hash/crc32"
 	"maps"
@@ -13,41 +12,28 @@ import (
 
 // ShowProfile adds the profile of the nodes to the status and the log. It must be called before
 // the controller is used.
-func (c *Controller) ShowProfile(switches wlm.Switches) {
-	c.nodeSwitches = switches
-	c.profile, c.switches = nearestProfile(switches)
+func (c *Controller) ShowProfile(p wlm.Profile) {
+	c.nodeSwitches = p.Switches
+	c.profile, c.switches = p.Name, changedSwitches(p)
 }
 
-// ProfileName returns the name of the profile that has exactly these switches. If there is none, it returns the name
-// of the nearest profile, followed by a checksum of the differences. A list of the differences might not fit into
-// gossip's metadata.
-func ProfileName(switches wlm.Switches) string {
-	profile, changed := nearestProfile(switches)
+// ProfileName returns the name of a profile. If some of its switches have been changed, a checksum of the changes
+// follows. A list of them might not fit into gossip's metadata.
+func ProfileName(p wlm.Profile) string {
+	changed := changedSwitches(p)
 	if len(changed) == 0 {
-		return profile
+		return p.Name
 	}
 	checksum := crc32.ChecksumIEEE(fmt.Append(nil, changed)) // Package fmt sorts the keys of a map.
-	return fmt.Sprintf("%s with changed switches (%08x)", profile, checksum)
+	return fmt.Sprintf("%s with changed switches (%08x)", p.Name, checksum)
 }
 
-// nearestProfile returns the profile that has the fewest differences from the given switches, and those
-// differences. The profile has to be inferred, because a node knows only its switches, and not the profile that
-// they came from.
-func nearestProfile(switches wlm.Switches) (profile string, differences map[string]string) {
-	for _, name := range wlm.Profiles() {
-		if changed := changedSwitches(name, switches); profile == "" || len(changed) < len(differences) {
-			profile, differences = name, changed
-		}
-	}
-	return profile, differences
-}
-
-// changedSwitches returns the values of the switches that differ from those of a profile.
-func changedSwitches(profile string, switches wlm.Switches) map[string]string {
-	base, _ := wlm.Profile(profile) // The name is one of wlm.Profiles.
+// changedSwitches returns the values of the switches that differ from the usual ones of the profile.
+func changedSwitches(p wlm.Profile) map[string]string {
+	usual, _ := wlm.SwitchesOf(p.Name) // Only the zero profile is unknown, and its switches are zero too.
 	changed := map[string]string{}
-	for _, name := range switches.Names() {
-		if value := cmp.Or(switches.Get(name), switches.Values(name)[0]); value != base.Get(name) {
+	for _, name := range p.Switches.Names() {
+		if value := p.Switches.Get(name); value != usual.Get(name) {
 			changed[name] = value
 		}
 	}

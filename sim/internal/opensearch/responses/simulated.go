@@ -10,11 +10,11 @@ import (
 
 // Simulate plays the requests of a list to a new simulated node.
 func Simulate(ctx context.Context, list []Exchange) ([]Exchange, error) {
-	switches, err := wlm.Profile(wlm.Profile310)
+	profile, err := wlm.ProfileNamed(wlm.Profile310)
 	if err != nil {
 		return nil, err
 	}
-	c, err := live.Up(ctx, live.Options{Nodes: 1, HTTP: "127.0.0.1:0", Node: live.NodeOptions{Switches: switches}})
+	c, err := live.Up(ctx, live.Options{Nodes: 1, HTTP: "127.0.0.1:0", Node: live.NodeOptions{Profile: profile}})
 	if err != nil {
 		return nil, err
 	}

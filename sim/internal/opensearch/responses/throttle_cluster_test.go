@@ -55,7 +55,7 @@ type replayCluster struct {
 func (c *replayCluster) start(shapeName string) {
 	shape, known := clusterShapes[shapeName]
 	require.True(c.t, known, "unknown cluster %q", shapeName)
-	switches, err := wlm.Profile(wlm.Profile310)
+	switches, err := wlm.SwitchesOf(wlm.Profile310)
 	require.NoError(c.t, err)
 	if c.strict {
 		switches.DimensionKey = cluster.KeyBy // as --strict does

@@ -38,7 +38,7 @@ func TestTrackerAgreesWithTheNodes(t *testing.T) {
 	for i := 0; i < count || needsMore(i); i++ {
 		seed := testenv.Seed(t)
 		random := rand.New(rand.NewPCG(seed, 0))
-		profile := wlm.Profiles()[i%len(wlm.Profiles())]
+		profile := wlm.ProfileNames()[i%len(wlm.ProfileNames())]
 		text := generateScenario(random, profile)
 		run := runAndRead(t, text, seed, random)
 
@@ -53,7 +53,7 @@ func TestTrackerAgreesWithTheNodes(t *testing.T) {
 	if testing.Short() {
 		return
 	}
-	for _, name := range append(slices.Clone(wlm.Profiles()), rareCases...) {
+	for _, name := range append(slices.Clone(wlm.ProfileNames()), rareCases...) {
 		require.True(t, reached[name], "no scenario has reached this case: %s", name)
 	}
 	for name := range plantedMistakes() {

@@ -24,20 +24,15 @@ const (
 	maxPrelude       = 2  // equal steps that a shortened table shows before its first difference
 )
 
-// describeProfiles says what the profiles "submitted" and "reviewed" are, if any of the results has them. A reader who
-// has only the page would otherwise take "reviewed: not reproduced" for a review that failed to reproduce a bug.
+// describeProfiles says which code the profiles of the results imitate, except for the default. A reader who has only
+// the page would otherwise take "reviewed: not reproduced" for a review that failed to reproduce a bug.
 func describeProfiles(results []*result.Result) string {
-	has := func(profile string) bool {
-		return slices.ContainsFunc(results, func(r *result.Result) bool { return r.Profile == profile })
-	}
 	var sentences []string
-	subject := "the pull request that adds throttling to OpenSearch"
-	if has(wlm.ProfileSubmitted) {
-		sentences = append(sentences, fmt.Sprintf("Profile %q imitates %s, before code review.", wlm.ProfileSubmitted, subject))
-		subject = "that pull request"
-	}
-	if has(wlm.ProfileReviewed) {
-		sentences = append(sentences, fmt.Sprintf("Profile %q imitates %s, with the review's bug fixes.", wlm.ProfileReviewed, subject))
+	for _, p := range slices.Backward(wlm.Profiles()) { // The table has the oldest code last.
+		isUsed := slices.ContainsFunc(results, func(r *result.Result) bool { return r.Profile == p.Name })
+		if isUsed && !p.IsDefault() {
+			sentences = append(sentences, p.About)
+		}
 	}
 	return strings.Join(sentences, " ")
 }

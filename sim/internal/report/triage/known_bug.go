@@ -35,11 +35,11 @@ func (e *Entry) BugSentence() string {
 	return BugSentence(bug, e.Runs[0].Profile)
 }
 
-// bugLabel returns a label such as "known bug of OpenSearch". A bug is attributed to OpenSearch only if profile
-// 3.10 has it. Any other bug is attributed to the run's profile, or else to the switches that were set on top of
+// bugLabel returns a label such as "known bug of OpenSearch". A bug is attributed to OpenSearch only if one of
+// its versions has it. Any other bug is attributed to the run's profile, or else to the switches that were set on top of
 // that profile.
 func bugLabel(bug, profile string) string {
-	if profileHasBug(wlm.Profile310, bug) {
+	if isInOpenSearch(bug) {
 		return "known bug of OpenSearch"
 	}
 	if profileHasBug(profile, bug) {
@@ -67,31 +67,42 @@ func SwitchNote(bug, profile string) string {
 	}
 }
 
-// switchesBehind returns the switch settings that an unreleased bug needs, such as "acquire=rollback". The profile
-// "submitted" has all such bugs. So switchesBehind resets that profile's switches one at a time, and returns those
-// without which the bug is gone.
+// switchesBehind returns the switch settings that a bug needs, such as "acquire=rollback". It takes a profile that has
+// the bug, resets its switches one at a time, and returns those without which the bug is gone.
 func switchesBehind(bug string) (settings []string) {
-	submitted, _ := wlm.Profile(wlm.ProfileSubmitted) // The name is a constant.
-	if !hasBug(submitted, bug) {
+	affected := profilesWith(bug)
+	if affected == nil {
 		return nil
 	}
-	for _, name := range submitted.Names() {
-		fixed, err := submitted.With(name, submitted.Values(name)[0])
+	switches := affected[0].Switches
+	for _, name := range switches.Names() {
+		fixed, err := switches.With(name, switches.Values(name)[0])
 		if err == nil && !hasBug(fixed, bug) {
-			settings = append(settings, name+"="+submitted.Get(name))
+			settings = append(settings, name+"="+switches.Get(name))
 		}
 	}
 	return settings
 }
 
-// IsUnreleased reports whether a bug was in the pull request that adds throttling (profile "submitted"), but was
-// fixed before OpenSearch 3.10.
-func IsUnreleased(bug string) bool {
-	return profileHasBug(wlm.ProfileSubmitted, bug) && !profileHasBug(wlm.Profile310, bug)
+// IsUnreleased reports whether a bug was in the pull request that adds throttling, but was fixed before that became
+// part of OpenSearch.
+func IsUnreleased(bug string) bool { return profilesWith(bug) != nil && !isInOpenSearch(bug) }
+
+func isInOpenSearch(bug string) bool {
+	return slices.ContainsFunc(profilesWith(bug), func(p wlm.Profile) bool { return p.IsOpenSearch() })
+}
+
+func profilesWith(bug string) (affected []wlm.Profile) {
+	for _, p := range wlm.Profiles() {
+		if hasBug(p.Switches, bug) {
+			affected = append(affected, p)
+		}
+	}
+	return affected
 }
 
 func profileHasBug(profile, bug string) bool {
-	switches, _ := wlm.Profile(profile) // A stored result may name an unknown profile, which then has no bugs.
+	switches, _ := wlm.SwitchesOf(profile) // A stored result may name an unknown profile, which then has no bugs.
 	return hasBug(switches, bug)
 }
 

@@ -23,7 +23,7 @@ test('the first screen has the four bugs of the review beside their fixes', asyn
     assert.ok(await table.evaluate((e) => e.getBoundingClientRect().bottom <= innerHeight), `table ${i + 1} is cut off`);
   }
   assert.equal(await page.locator('.side-by-side .bug').count(), 4);
-  assert.match(await page.innerText('h1 + p'), /^Profile "submitted" imitates the pull request .* before code review\. Profile "reviewed" .* fixes\.$/);
+  assert.match(await page.innerText('h1 + p'), /^Profile "submitted" imitates the pull request .* before code review\. Profile "reviewed" .* comments applied\.$/);
   assert.equal(await page.locator('#list').getByText('! known bug').count(), 4);
 });
 

@@ -74,7 +74,7 @@ func (c *trial) start(i int) error {
 	raft, err1 := host.Listen(raftPort)
 	meet, err2 := host.Listen(gossipPort)
 	packets, err3 := host.ListenPacket(gossipPort)
-	switches, err4 := wlm.Profile(wlm.ProfileReviewed)
+	switches, err4 := wlm.SwitchesOf(wlm.ProfileReviewed)
 	if err := errors.Join(err1, err2, err3, err4); err != nil {
 		return err
 	}
