@@ -1,7 +1,6 @@
 package world
 
 import (
-	"fmt"
 	"slices"
 	"sync"
 
@@ -89,38 +88,23 @@ func (w *world) endHistory(r *result.Result) {
 	}
 }
 
-// checkBreaks handles the invariants that the scenario expects to be violated, which it lists under "breaks". It
-// changes their failures to expected failures. It also returns one check for each. That check passes if the
-// invariant was violated, and fails if the invariant held in a run that reached its end. Otherwise it is
-// inconclusive, or "not checked" if the run was stopped.
+// checkBreaks is [check.JudgeBreaks] for a run. A check fails if its invariant held in a run that reached its end.
 func (w *world) checkBreaks(invariants []check.Result) []check.Result {
-	var checks []check.Result
-	for i, name := range w.file.Breaks[w.file.Profile] {
-		invariant := &invariants[slices.IndexFunc(invariants, func(c check.Result) bool { return c.Name == string(name) })]
-		c := check.Result{
-			Name:    "breaks " + invariant.Name,
-			Kind:    check.Breaks,
-			Verdict: check.Passed,
-			Line:    w.file.Line(fmt.Sprintf("breaks.%s[%d]", w.file.Profile, i)),
-		}
+	resultOf := func(name string) *check.Result {
+		return &invariants[slices.IndexFunc(invariants, func(c check.Result) bool { return c.Name == name })]
+	}
+	return check.JudgeBreaks(w.file, resultOf, func(c *check.Result, invariant check.Result) {
 		switch {
-		case invariant.Verdict == check.Failed, invariant.Verdict == check.ExpectedFailure:
-			invariant.Verdict = check.ExpectedFailure
 		case w.early.requested():
 			c.Verdict, c.Message = check.NotChecked, notReached
 		case w.reporter.CutShort():
-			c.Verdict, c.Message = check.Inconclusive, invariant.Name+" is listed under breaks, but the run ended early"
+			c.Message = invariant.Name + " is listed under breaks, but the run ended early"
 		case invariant.Idle:
 			c.Verdict, c.Message = check.Failed, invariant.Name+" is listed under breaks, but "+invariant.Message
 		case invariant.Verdict == check.Passed:
 			c.Verdict, c.Message = check.Failed, invariant.Name+" holds, but is listed under breaks"
-		default:
-			c.Verdict = check.Inconclusive
-			c.Message = fmt.Sprintf("%s is listed under breaks, but it is %s", name, invariant.Verdict)
 		}
-		checks = append(checks, c)
-	}
-	return checks
+	})
 }
 
 // countGroups sets each group's counters in the result to their sums over all nodes. The sums
