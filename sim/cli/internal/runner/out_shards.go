@@ -2,6 +2,7 @@ package runner
 
 import (
 	"io"
+	"os"
 	"path/filepath"
 	"slices"
 
@@ -56,12 +57,22 @@ func (r *Runner) newProblems(seen map[string]bool) (problems []*result.Result) {
 			continue
 		}
 		stored, ok := resultIn(folder)
+		if ok && r.mayBeOfEarlierRelease(stored, folder) {
+			continue // It is not marked as seen, since its shard may only have yet to finish.
+		}
 		seen[folder] = true
 		if ok && isProblem(stored) && !r.hasOtherVersion(stored) {
 			problems = append(problems, stored)
 		}
 	}
 	return problems
+}
+
+// mayBeOfEarlierRelease reports whether a stored result may lack what a page draws. A failure names its build, and a
+// command writes a [foundFile] beside each of its results when it has run them all.
+func (r *Runner) mayBeOfEarlierRelease(stored *result.Result, folder string) bool {
+	_, err := os.Stat(filepath.Join(folder, foundFile))
+	return err != nil && stored.Build != r.Build
 }
 
 // resultFiles returns the paths at which results are stored. Such a file is as private as the traces of its run, which

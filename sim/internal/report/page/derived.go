@@ -1,8 +1,6 @@
 package page
 
 import (
-	"slices"
-
 	"github.com/wlmsim/wlmsim/sim/internal/report/replaycmd"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
@@ -51,23 +49,4 @@ func withoutViewed(results []*result.Result) []*result.Result {
 		copies[i] = &c
 	}
 	return copies
-}
-
-// withSummaries returns the results, each with a summary. Earlier releases have stored none for a run that never
-// started, so such a result is replaced by a copy whose summary is made from its checks.
-func withSummaries(results []*result.Result) []*result.Result {
-	results = slices.Clone(results)
-	for i, r := range results {
-		if r.Summary != "" || len(r.Checks) == 0 {
-			continue
-		}
-		current := *r
-		current.Checks = nil
-		if r.Exploration != nil {
-			current.Exploration = new(*r.Exploration) // Copy it, since Add modifies it.
-		}
-		current.Add(r.Checks...)
-		results[i] = &current
-	}
-	return results
 }

@@ -16,8 +16,7 @@ import (
 const maxHeadlineBytes = maxBytes / 20
 
 // headline is the text at the top of a result's page, in the form that page.js reads. A result has one if it has
-// reproduced a known bug, or has passed with an expected failure. The text is made from the checks instead of the
-// stored summary, because the summaries of earlier releases call every expected failure a known bug.
+// reproduced a known bug, or has passed with an expected failure.
 type headline struct {
 	// Lead introduces Statements. In a result that passed, it is the beginning of the headline.
 	Lead       string      `json:"lead"`

@@ -47,10 +47,10 @@ const count429s = ({throttled, rejected = 0}) => throttled + rejected;
 const sum429s = explanations => explanations.reduce((sum, e) => sum + count429s(e), 0);
 
 /**
- * Returns the times of a cause's first and last 429. The result of an earlier release has only its periods.
+ * Returns the times of a cause's first and last 429.
  * @param {Explanation} e
  */
-function timesOf({from, to, until = to, first = from, last = until}) {
+function timesOf({first, last}) {
   const [start, end] = [first, last].map(seconds => +seconds.toFixed(2));
   return start === end ? `${start} s` : `${start} to ${end} s`;
 }

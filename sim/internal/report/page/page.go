@@ -29,7 +29,6 @@ var files embed.FS
 // first result of each file, profile and known bug. Both are limited to what fits into [maxBytes]. The page says
 // what was left out. openHistory opens the history of a run, or returns [fs.ErrNotExist].
 func Write(w io.Writer, results []*result.Result, openHistory func(*result.Result) (fs.File, error)) error {
-	results = withSummaries(results)
 	var head bytes.Buffer
 	head.Write(embedded("page.html"))
 	writePlainVerdicts(&head, results)

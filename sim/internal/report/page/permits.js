@@ -19,20 +19,15 @@ const clockOf = ({interval, bins}, axis) => ({
 });
 
 /**
- * Returns the most permits that a bucket held in each bin.
- * @param {BucketPoint[]} points
+ * Returns a value for each bin.
+ * @param {BinValue[]} changes
  * @param {Clock} clock
  */
-function heldIn(points, {bin, bins}) {
+function expanded(changes, {bins}) {
   /** @type {number[]} */
   const values = new Array(bins).fill(0);
-  let held = 0, previous = 0;
-  for (const [at, value] of points) {
-    values.fill(held, previous + 1, bin(at) + 1);
-    [previous, held] = [bin(at), value];
-    values[previous] = Math.max(values[previous], held);
-  }
-  return values.fill(held, previous + 1);
+  for (const [bin, value] of changes) values.fill(value, bin);
+  return values;
 }
 
 /**
@@ -58,32 +53,29 @@ function drawPermits(box, all, clock, cutOff) {
   if (!all.length) return;
   /** @type {(values: (number | null)[]) => (number | null)[]} */
   const known = values => values.map((value, i) => cutOff === undefined || i <= clock.bin(cutOff) ? value : null);
-  const buckets = all.map(b => ({...b, values: heldIn(b.held, clock)}));
-  buckets.sort((a, b) => b.throttled - a.throttled || Math.max(...b.values) - Math.max(...a.values));
+  const buckets = all.toSorted((a, b) => b.throttled - a.throttled || b.peak - a.peak);
   const rule = buckets.some(b => b.shared)
     ? 'A search that finds its node’s bucket at the dashed limit asks for a shared permit. It is throttled if the shared bucket is full too, or if that bucket’s owner is unavailable.'
     : 'A search is throttled if it arrives while its bucket is at the dashed limit.';
-  /** @param {typeof buckets[0]} b */
+  /** @param {RunBucket} b */
   const chartOf = b => curve(b.title, clock.draw, [
-    {label: b.with_uncounted ? 'counted by an owner' : 'permits held', fill: '--work', stroke: '--work', values: known(b.values), steps: true, gaps: true},
+    {label: b.uncounted ? 'counted by an owner' : 'permits held', fill: '--work', stroke: '--work', values: known(expanded(b.peaks, clock)), steps: true, gaps: true},
     // The red area reaches from the blue one up to the total.
-    !!b.with_uncounted && {
+    !!b.uncounted && {
       label: 'held, but not counted', fill: '--fault', stroke: '--fault', width: 0, steps: true, stacked: true,
-      values: known(heldIn(b.with_uncounted, clock).map((total, i) => Math.max(0, total - b.values[i]))),
+      values: known(expanded(b.uncounted, clock)),
     },
     {label: 'limit', stroke: '--ink', dash: [5, 4], width: 1.5, values: known(limitIn(b.limit, clock)), steps: true, gaps: true},
   ], 110, [0, Math.max(...b.limit.map(([, limit]) => limit))]);
-  /** @type {(some: typeof buckets, kind: string) => unknown[]} */
+  /** @type {(some: RunBucket[], kind: string) => unknown[]} */
   const charts = (some, kind) => [
     some.length > chartedBuckets && h('p', {class: 'soft'}, `The ${chartedBuckets} of ${number(some.length)} buckets with the most ${kind}.`),
     h('div', {class: 'load'}, some.slice(0, chartedBuckets).map(chartOf))];
-  const uncounted = buckets.filter(b => b.with_uncounted), counted = buckets.filter(b => !b.with_uncounted);
-  /** @param {RunBucket} b */
-  const peak = b => Math.max(...heldIn(b.with_uncounted ?? [], clock));
+  const uncounted = buckets.filter(b => b.uncounted), counted = buckets.filter(b => !b.uncounted);
   const throttling = counted.filter(b => b.throttled > 0), others = counted.slice(throttling.length);
   box.append(h('h2', {}, 'Permits in flight'), h('div', {id: 'permits'},
     buckets[0].throttled > 0 && h('p', {class: 'soft'}, `${aboutPeaks} ${rule}`),
     throttling.length > 0 && charts(throttling, 'throttling'),
-    uncounted.length > 0 && [h('p', {class: 'soft'}, aboutUncounted), charts(uncounted.sort((a, b) => peak(b) - peak(a)), 'permits held')],
+    uncounted.length > 0 && [h('p', {class: 'soft'}, aboutUncounted), charts(uncounted.sort((a, b) => (b.peak_with_uncounted ?? 0) - (a.peak_with_uncounted ?? 0)), 'permits held')],
     others.length > 0 && h('details', {}, h('summary', {}, `${many(others.length, 'bucket')} without 429s`), charts(others, 'permits held'))));
 }

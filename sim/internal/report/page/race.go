@@ -52,9 +52,8 @@ const (
 func newRaceView(r *result.Result) *raceView {
 	e := r.Exploration
 	v := &raceView{Coverage: describeCoverage(e), Headings: raceHeadings(e), Rows: []raceRow{}}
-	lacksViolations := report.LacksViolations(r)
 	for _, o := range e.Outcomes {
-		v.Rows = append(v.Rows, outcomeRow(r, &o, lacksViolations))
+		v.Rows = append(v.Rows, outcomeRow(r, &o))
 	}
 	ofChecks := checkRows(r, v.Rows, len(v.Headings))
 	v.Rows = slices.Insert(v.Rows, 0, ofChecks...)
@@ -71,9 +70,6 @@ func newRaceView(r *result.Result) *raceView {
 	if len(ofChecks) > 0 || slices.ContainsFunc(r.Checks, isViolatedInvariant) {
 		v.Note += " Only one schedule is marked for each violated invariant, so the schedules of other rows may violate it too."
 	}
-	if lacksViolations {
-		v.Note += " The release that stored this result did not record which outcomes violate the expectation of a step."
-	}
 	return v
 }
 
@@ -89,21 +85,15 @@ func describeCoverage(e *result.Exploration) string {
 	return text
 }
 
-// raceHeadings describes each observed value. The first release has stored only their names.
+// raceHeadings describes each observed value.
 func raceHeadings(e *result.Exploration) (headings []string) {
-	for _, o := range e.Outcomes[:min(1, len(e.Outcomes))] {
-		for _, v := range o.Observed {
-			heading := v.Name
-			if i := slices.IndexFunc(e.Observes, func(described result.Value) bool { return described.Name == v.Name }); i >= 0 {
-				heading = fmt.Sprint(e.Observes[i].Value)
-			}
-			headings = append(headings, heading)
-		}
+	for _, described := range e.Observes {
+		headings = append(headings, fmt.Sprint(described.Value))
 	}
 	return append(headings, "Schedules")
 }
 
-func outcomeRow(r *result.Result, o *result.Outcome, lacksViolations bool) raceRow {
+func outcomeRow(r *result.Result, o *result.Outcome) raceRow {
 	var row raceRow
 	switch {
 	case o.Forbidden && o.Violating > 0:
@@ -120,8 +110,6 @@ func outcomeRow(r *result.Result, o *result.Outcome, lacksViolations bool) raceR
 	case row.Fails:
 	case o.Required:
 		row.Label = strings.TrimPrefix(row.Label+", required", ", ")
-	case lacksViolations:
-		row.Label = cmp.Or(row.Label, outcome.Unknown)
 	default:
 		row.Label = cmp.Or(row.Label, "allowed")
 	}

@@ -12,6 +12,7 @@ type runView struct {
 	LoadTable     *report.Table  `json:"load_table,omitempty"`
 	NoteOnSteps   string         `json:"note_on_steps,omitempty"`
 	TimelineTable *report.Table  `json:"timeline_table,omitempty"`
+	Remotes       []remoteView   `json:"remotes,omitempty"`
 
 	Explanations []result.Explanation `json:"explanations,omitempty"`
 	// HasUnseen429s is true if Explanations count more 429s than LoadTable.
@@ -24,6 +25,22 @@ type runView struct {
 	Latency  *latencyChart `json:"latency,omitempty"`
 }
 
+type remoteView struct {
+	result.Remote
+	Throttled uint64 `json:"throttled"` // the 429s that the remote cluster's own groups have counted
+}
+
+func remoteViews(r *result.Result) (views []remoteView) {
+	throttled := map[string]uint64{} // by alias
+	for group, counters := range r.Groups {
+		throttled[r.RemoteOf(group)] += counters.Throttled
+	}
+	for _, remote := range r.Remotes {
+		views = append(views, remoteView{remote, throttled[remote.Alias]})
+	}
+	return views
+}
+
 type loadView struct {
 	Name      string  `json:"name"`
 	Series    *series `json:"series"`
@@ -34,7 +51,7 @@ func newRunView(r *result.Result) *runView {
 	v := &runView{
 		Totals: report.TotalsOfRun(r), LoadTable: report.LoadTable(r), NoteOnSteps: report.NoteOnSteps(r),
 		TimelineTable: report.TimelineTable(r), Explanations: report.Explanations(r), HasUnseen429s: report.ExplainsUnseen429s(r),
-		Axis: axisOf(r, nil), Latency: latencyChartOf(r),
+		Axis: axisOf(r, nil), Latency: latencyChartOf(r), Remotes: remoteViews(r),
 	}
 	var all []*result.LoadSeries
 	for _, l := range r.LoadDetails {

@@ -5,7 +5,7 @@ async function showRun(main, r, number) {
   const stored = await timelineOf(number), timeline = stored?.rows && stored;
   const curves = h('div'), story = h('div'), filters = h('div', {class: 'filters'});
   const steps = h('details', {id: 'step-by-step', open: !r.run.load_table || !timeline}, h('summary', {}, h('h2', {}, 'Step by step')), filters, story);
-  main.replaceChildren(...runSummary(r, timeline), h('section', {}, loadTable(r.run), remoteTable(r)), ...timelineTable(r.run),
+  main.replaceChildren(...runSummary(r, timeline), h('section', {}, loadTable(r.run), remoteTable(r.run)), ...timelineTable(r.run),
     curves, steps, h('h2', {}, 'Replay this run'), ...command(r.repeat, r.replay_caveat));
   if (!timeline) {
     story.append(h('p', {}, whyNoRows(r, stored)));
@@ -77,12 +77,11 @@ function runSummary(r, timeline) {
 }
 
 // remoteTable lists the remote clusters, with what their own groups throttled.
-function remoteTable(r) {
-  if (!r.remotes) return [];
-  const throttled = alias => Object.entries(r.groups).reduce((sum, [name, g]) => sum + (name.startsWith(alias + '-') ? g.total_throttled : 0), 0);
-  const anyThrottled = r.remotes.some(x => throttled(x.alias) > 0);
+function remoteTable({remotes}) {
+  if (!remotes) return [];
+  const anyThrottled = remotes.some(x => x.throttled > 0);
   return [h('h2', {}, 'Remote clusters'), wide(h('table', {},
     h('thead', {}, row(h('th', {}, 'Alias'), h('th', {}, 'Nodes'), anyThrottled && h('th', {class: 'num'}, 'Throttled there'))),
-    h('tbody', {}, r.remotes.map(x => row(h('td', {}, code(x.alias)), h('td', {}, x.nodes.join(', ')), anyThrottled && h('td', {class: 'num'}, number(throttled(x.alias)))))))),
-  h('p', {class: 'soft'}, 'Below, ', code('NAME@' + r.remotes[0].alias), ' is the part of a search that runs there.')];
+    h('tbody', {}, remotes.map(x => row(h('td', {}, code(x.alias)), h('td', {}, x.nodes.join(', ')), anyThrottled && h('td', {class: 'num'}, number(x.throttled))))))),
+  h('p', {class: 'soft'}, 'Below, ', code('NAME@' + remotes[0].alias), ' is the part of a search that runs there.')];
 }

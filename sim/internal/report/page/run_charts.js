@@ -83,7 +83,7 @@ function drawCurves(box, run, timeline, filters) {
 
   const charts = [...tallied, ...timeline ? [...others].map(([name, attempts]) => ({name, counted: 'attempts', series: seriesOf(attempts, timeline, filters)})) : []];
   if (charts.length) {
-    const caption = captionOf(tallied.length > 0, others.size > 0 ? timeline?.attempts : undefined, loads.find(l => others.has(l.name)));
+    const caption = captionOf(tallied.length > 0, others.size > 0, loads.find(l => others.has(l.name)));
     box.append(h('h2', {}, 'Searches'), h('p', {class: 'soft'}, caption),
       h('div', {id: 'series'}, charts.slice(0, shownLoads).map(({name, counted, series}) => seriesCharts(name, counted, series, axis))));
   }
@@ -100,14 +100,14 @@ function drawCurves(box, run, timeline, filters) {
 /**
  * Says what the charts of searches count.
  * @param {boolean} hasSearches some chart counts the searches of a load
- * @param {Attempts} [attempts] set if some chart counts attempts
+ * @param {boolean} hasAttempts some chart counts attempts
  * @param {{round_trip?: string}} [load] one of the loads whose attempts are counted
  */
-function captionOf(hasSearches, attempts, load) {
+function captionOf(hasSearches, hasAttempts, load) {
   const roundTrip = load?.round_trip ? `the clients’ mean round trip of ${load.round_trip} is added` : 'the clients’ round trip is not included';
   return [
     hasSearches ? 'By the time at which they were sent, as the clients saw them.' : 'By the time at which they were sent.',
-    attempts && [' A chart of attempts counts each retry. ', attempts.caveat],
+    hasAttempts && ' A chart of attempts counts each retry.',
     load && ` The latency of a load’s attempts is measured at their nodes, and ${roundTrip}.`,
   ];
 }

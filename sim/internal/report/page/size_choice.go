@@ -46,8 +46,6 @@ func recommendedLine(s *result.Sizing) int {
 func remarkOnBest(s *result.Sizing) string {
 	isUncertain := s.Kind != "" && s.Kind != "single"
 	switch {
-	case isUncertain && s.FromLog == nil: // An earlier release did not say whether it had a log.
-		return "(for the file as it is)"
 	case isUncertain && *s.FromLog:
 		return "(as logged)"
 	case isUncertain || s.Range != nil:

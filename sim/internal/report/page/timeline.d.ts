@@ -27,7 +27,12 @@ interface RunMessage {
 
 type BucketPoint = [at: number, value: number];
 
-interface RunBucket { title: string, shared?: boolean, throttled: number, held: BucketPoint[], limit: BucketPoint[], with_uncounted?: BucketPoint[] }
+type BinValue = [bin: number, value: number];
+
+interface RunBucket {
+  title: string, shared?: boolean, throttled: number, limit: BucketPoint[],
+  peaks: BinValue[], uncounted?: BinValue[], peak: number, peak_with_uncounted?: number,
+}
 
 /** A fault or an update, as marks.go describes it. Its times are in seconds. */
 interface Change { from: number, to: number, description: string, when: string, bands?: { from: number, to: number }[] }
@@ -37,7 +42,7 @@ interface Axis { end: number, marks?: Change[], unfolded: number, omission?: str
 
 interface Attempts {
   interval: number, bins: number, layers: { name: string, label: string }[],
-  latencies: Record<string, [bin: number, median: number, p95: number][]>, caveat?: string,
+  latencies: Record<string, [bin: number, median: number, p95: number][]>,
 }
 
 interface RunTimeline {

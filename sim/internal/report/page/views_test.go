@@ -43,23 +43,6 @@ func TestLatencyIsChartedOnlyIfTheServedSearchesOfItsLoadCanShowIt(t *testing.T)
 	}
 }
 
-// The first release stored no descriptions of the observed values, and none up to 0.20.0 stored the violations.
-func TestExplorationOfAnEarlierReleaseCallsNoOutcomeAllowedThatMayViolateAStep(t *testing.T) {
-	outcome := func(status int, schedule string) result.Outcome {
-		return result.Outcome{Observed: result.Observed{{Name: "second", Value: status}}, Schedules: 1000, Schedule: schedule}
-	}
-	r := &result.Result{Exploration: &result.Exploration{Outcomes: []result.Outcome{outcome(200, "a b"), outcome(429, "b a")}}}
-	r.Add(result.Check{Result: check.Result{Name: "expect search second: 200", Verdict: check.Failed}, Schedule: "b a"})
-
-	v := newRaceView(r)
-	require.Equal(t, []string{"second", "Schedules"}, v.Headings)
-	require.Equal(t, []raceRow{
-		{Label: "violates an expectation", Fails: true, Cells: []string{"429", "1,000"}, Schedule: "b a"},
-		{Label: "unknown", Cells: []string{"200", "1,000"}, Schedule: "a b", rank: otherRow},
-	}, v.Rows)
-	require.Contains(t, v.Note, "did not record")
-}
-
 func TestEntriesWithOneTitleNameOnlyWhatTellsThemApart(t *testing.T) {
 	failure := func(name string, line int) check.Result {
 		return check.Result{Name: name, Verdict: check.Failed, Line: line}
@@ -79,10 +62,9 @@ func TestEntriesWithOneTitleNameOnlyWhatTellsThemApart(t *testing.T) {
 	}, titles)
 }
 
-func TestSizingSaysNothingAboutALogUnlessItHasRecordedWhetherItHadOne(t *testing.T) {
+func TestSizingSaysWhetherItsAnswerIsForALog(t *testing.T) {
 	require.Equal(t, "(as logged)", remarkOnBest(&result.Sizing{Kind: "range", FromLog: new(true)}))
 	require.Equal(t, "(as assumed)", remarkOnBest(&result.Sizing{Kind: "range", FromLog: new(false)}))
-	require.Equal(t, "(for the file as it is)", remarkOnBest(&result.Sizing{Kind: "range"}))
 }
 
 func TestEntryOfUnfinishedRunsHasTheirReasonIfAllShareIt(t *testing.T) {
@@ -97,5 +79,13 @@ func TestEntryOfUnfinishedRunsHasTheirReasonIfAllShareIt(t *testing.T) {
 	}
 	require.Equal(t, "the cluster did not start", titleOf("the cluster did not start", "the cluster did not start"))
 	require.Equal(t, "the run did not finish", titleOf("timeout with 1s simulated", "timeout with 2s simulated"))
-	require.Equal(t, "the run did not finish", titleOf("", ""), "an earlier release stored no summary")
+	require.Equal(t, "the run did not finish", titleOf("", ""))
+}
+
+func TestRemoteClusterHasThe429sOfItsOwnGroups(t *testing.T) {
+	r := &result.Result{
+		Remotes: []result.Remote{{Alias: "far"}, {Alias: "near"}},
+		Groups:  map[string]result.Counters{"far": {Throttled: 1}, "far-a": {Throttled: 2}, "far-b": {Throttled: 4}},
+	}
+	require.Equal(t, []remoteView{{r.Remotes[0], 6}, {r.Remotes[1], 0}}, newRunView(r).Remotes)
 }

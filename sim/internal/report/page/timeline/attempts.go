@@ -4,9 +4,9 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/wlmsim/wlmsim/sim/internal/outcome"
-	"github.com/wlmsim/wlmsim/sim/result"
 )
 
 // maxBins is about the largest number of intervals in a chart of attempts or permits.
@@ -21,8 +21,6 @@ type Attempts struct {
 	// Latencies has a bin's index, median and p95 for each bin with a served attempt. Its key has four lines: the
 	// chosen user, node and group, each of which is "" for all, and the [Client.Series].
 	Latencies map[string][][3]float64 `json:"latencies"`
-	// Caveat is set if the run had outcomes that its history lacks. That of an earlier release has only the statuses.
-	Caveat string `json:"caveat,omitempty"`
 }
 
 // Layer is one layer of a stacked chart of outcomes; see [outcome.Counts.Layers].
@@ -32,9 +30,9 @@ type Layer struct {
 	Counts []int  `json:"counts,omitempty"` // one for each interval; nil in [Attempts]
 }
 
-// BinAttempts sorts the attempts of the run r into the bins of a time axis that ends after the given seconds, and into
-// the layers of their outcomes.
-func (run *Run) BinAttempts(r *result.Result, end float64) *Attempts {
+// BinAttempts sorts the attempts of a run into the bins of a time axis that ends after the given seconds, and into
+// the layers of their outcomes. It also sorts the permits of each bucket into those bins.
+func (run *Run) BinAttempts(end float64) *Attempts {
 	attempts := slices.DeleteFunc(slices.Clone(run.Clients), func(c *Client) bool { return c.Series == "" })
 	var total outcome.Counts
 	for _, c := range attempts {
@@ -53,15 +51,17 @@ func (run *Run) BinAttempts(r *result.Result, end float64) *Attempts {
 		}
 	}
 	for _, c := range attempts {
-		c.Layer, c.Bin = layerOf[c.outcome], min(max(0, int(c.From.Seconds()/a.Interval)), a.Bins-1)
+		c.Layer, c.Bin = layerOf[c.outcome], a.binOf(c.From)
 	}
 	a.Latencies = latenciesByFilter(attempts)
-
-	if s := r.Searches; s.Partial+s.TimedOut+s.GaveUp > 0 && !run.hasOutcomes {
-		a.Caveat = "The saved events do not say which attempts were partial or timed out, so those count as served. " +
-			"An attempt whose client gave up counts as an error."
+	for _, b := range run.Buckets {
+		b.binPermits(a)
 	}
 	return a
+}
+
+func (a *Attempts) binOf(at time.Duration) int {
+	return min(max(0, int(at.Seconds()/a.Interval)), a.Bins-1)
 }
 
 // intervalFor returns the shortest round interval, such as 0.05 s, that divides the seconds into at most [maxBins].

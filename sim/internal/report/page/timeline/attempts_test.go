@@ -26,21 +26,23 @@ steps: [{at: 1100ms, crash: d2, for: 2s}]`, "")
 	all := r.Searches
 
 	run := timeline.OfRun(r, r.History.Events())
-	a := run.BinAttempts(r, 1e6) // One bin has all attempts.
+	a := run.BinAttempts(1e6) // One bin has all attempts.
 	require.Equal(t, map[string]int{"served in full": all.Served - all.Partial, "partial": all.Partial, "gave up": all.GaveUp}, countByLabel(run, a))
-	require.Empty(t, a.Caveat)
 	require.Len(t, a.Latencies, 8, "each of three filters can be set or not, and only one load was served")
 	points := a.Latencies["ann\nm1\n\nweb"]
 	require.Len(t, points, 1)
 	require.InDelta(t, r.Loads["web"].Latency.P50, points[0][1], 2)
 	require.InDelta(t, r.Loads["web"].Latency.P95, points[0][2], 2)
+}
 
-	ofEarlierRelease := r.History.Events()
-	for i := range ofEarlierRelease {
-		ofEarlierRelease[i].Outcome = ""
-	}
-	run = timeline.OfRun(r, ofEarlierRelease)
-	a = run.BinAttempts(r, 1e6)
-	require.Equal(t, map[string]int{"served": all.Served, "errors": all.GaveUp}, countByLabel(run, a))
-	require.Contains(t, a.Caveat, "do not say which attempts were partial")
+func TestChartOfPermitsHasThePeakOfEachBin(t *testing.T) {
+	r := runBuilder(t, small+`groups: {g: {node_limit: 9}}
+steps:
+  - {at: 1500ms, search: long, group: g, via: m1, takes: 3s}
+  - {at: 2500ms, search: short, group: g, via: m1, takes: 10ms}`, "")
+	run := timeline.OfRun(r, r.History.Events())
+	require.EqualValues(t, 1, run.BinAttempts(100).Interval)
+	require.Equal(t, []timeline.BinValue{{1, 1}, {2, 2}, {3, 1}, {5, 0}}, run.Buckets[0].Peaks)
+	require.Equal(t, 2, run.Buckets[0].Peak)
+	require.Nil(t, run.Buckets[0].Uncounted)
 }

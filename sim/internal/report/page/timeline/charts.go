@@ -22,11 +22,18 @@ type Bucket struct {
 	Shared bool   `json:"shared,omitempty"`
 	// Throttled counts the throttled attempts whose last request for a permit went to this bucket.
 	Throttled int     `json:"throttled"`
-	Held      []Point `json:"held"`  // the permits that a node counts
 	Limit     []Point `json:"limit"` // 0 stands for no limit, and for one that is only monitored.
+	Held      []Point `json:"-"`     // the permits that a node counts
 	// WithUncounted adds to Held the permits of running searches that no owner counts any longer. Its value is 0
 	// while there are no such permits, and it is nil if there never are any. See [sharedHold].
-	WithUncounted []Point `json:"with_uncounted,omitempty"`
+	WithUncounted []Point `json:"-"`
+
+	// [Run.BinAttempts] sets the following fields. Peaks has the highest value of Held in each bin, and Uncounted how
+	// far that of WithUncounted lies above it. Peak and PeakWithUncounted are the highest values of the whole run.
+	Peaks             []BinValue `json:"peaks"`
+	Uncounted         []BinValue `json:"uncounted,omitzero"`
+	Peak              int        `json:"peak"`
+	PeakWithUncounted int        `json:"peak_with_uncounted,omitempty"`
 
 	place      int
 	node       string // "" for a shared bucket
@@ -147,7 +154,7 @@ func (cs *charts) request(e *history.Event, node string, c *Client) {
 	b := cs.byKey[key]
 	if b == nil {
 		b = &Bucket{
-			Shared: node == "", Held: []Point{}, place: len(cs.all), node: node, group: e.Group, who: e.Group,
+			Shared: node == "", place: len(cs.all), node: node, group: e.Group, who: e.Group,
 			by: cluster.Attribute(e.Detail), causes: map[string]int{},
 		}
 		if b.by != cluster.ByGroup {

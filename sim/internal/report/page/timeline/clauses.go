@@ -239,7 +239,7 @@ func (b *runBuilder) describeShardRequests(c *Client) clause {
 		to = strconv.Itoa(len(c.toldNodes)) + " other nodes"
 	}
 	requests := "shard requests"
-	isElsewhere := func(node string) bool { return remoteOf(b.result, node) != remoteOf(b.result, c.Node) }
+	isElsewhere := func(node string) bool { return b.result.RemoteOf(node) != b.result.RemoteOf(c.Node) }
 	if slices.ContainsFunc(c.toldNodes, isElsewhere) {
 		requests = "requests" // Omit "shard", because a remote cluster may get the whole search.
 	}

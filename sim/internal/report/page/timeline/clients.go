@@ -3,7 +3,6 @@ package timeline
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
@@ -42,16 +41,13 @@ type Client struct {
 	place     int    // the client's position in [Run.Clients], from 1
 	name      string // "" for a request that is no search
 	nested    bool
-	parent    *Client // the search that has started this nested or remote search
 	previous  *Client // an earlier repetition with the same name
 	principal principal
 	// bucketMate is a different user or role that has used the search's bucket before, or nil. Only a known bug
 	// makes them share a bucket.
 	bucketMate *principalName
 	rejection  int // the index of the event in which the search was over its limit
-	// cause is the name of the metric that says why the attempt was throttled, or "" if it was not.
-	cause   string
-	outcome outcome.Outcome
+	outcome    outcome.Outcome
 
 	owner     string   // the other node to which the search has sent a request for a shared permit
 	toldNodes []string // the nodes to which the search's shard requests have carried its user or role name
@@ -184,7 +180,7 @@ func findClients(r *result.Result, events *history.List, narrator *narration.Nar
 			continue
 		}
 		if cs.of[i] = cs.find(events.Event(i), narrator.Permit(i)); cs.of[i] != nil {
-			cs.observe(cs.of[i], i, events.Event(i), narrator.Admission(i))
+			cs.observe(cs.of[i], i, events.Event(i))
 		}
 	}
 	return cs
@@ -230,7 +226,7 @@ func (cs *clients) add(e *history.Event) *Client {
 
 func (cs *clients) addSearch(e *history.Event) *Client {
 	c := cs.add(e)
-	c.name, c.previous, c.parent = e.Search, cs.searches[e.Search], cs.searches[searchname.Parent(e.Search)]
+	c.name, c.previous = e.Search, cs.searches[e.Search]
 	cs.searches[e.Search] = c
 	return c
 }
@@ -251,7 +247,7 @@ func (cs *clients) findRequest(e *history.Event) *Client {
 }
 
 func (cs *clients) seriesOf(sent *history.Event) string {
-	if alias := remoteOf(cs.result, sent.Node); alias != "" && searchname.WasSentTo(sent.Search, alias) {
+	if alias := cs.result.RemoteOf(sent.Node); alias != "" && searchname.WasSentTo(sent.Search, alias) {
 		return "sent to " + alias
 	}
 	if load, ok := searchname.Load(sent.Search); ok {
@@ -262,19 +258,8 @@ func (cs *clients) seriesOf(sent *history.Event) string {
 	return "steps"
 }
 
-// remoteOf returns the alias of a node's cluster, or "" for the local one.
-func remoteOf(r *result.Result, node string) string {
-	for _, remote := range r.Remotes {
-		if strings.HasPrefix(node, remote.Alias+"-") {
-			return remote.Alias
-		}
-	}
-	return ""
-}
-
-// observe updates the client c from its event e, which has the index i. a is the search's admission, or nil if the
-// coordinator has not begun the search yet.
-func (cs *clients) observe(c *Client, i int, e *history.Event, a *narration.Admission) {
+// observe updates the client c from its event e, which has the index i.
+func (cs *clients) observe(c *Client, i int, e *history.Event) {
 	switch probe.Step(e.Kind) {
 	case probe.CoordinatorRead:
 		c.Group = e.Group
@@ -288,30 +273,10 @@ func (cs *clients) observe(c *Client, i int, e *history.Event, a *narration.Admi
 		}
 	case probe.Rejected:
 		c.rejection = i
-		// Set the cause in the parents too, because a search can fail with the 429 of its nested or remote search.
-		for affected := c; affected != nil && a != nil && a.Throttled(); affected = affected.parent {
-			affected.cause = a.Cause().Name
-		}
 	case history.RequestAnswered:
-		c.outcome = outcomeOf(e, c.cause)
+		c.outcome = outcome.Named(e.Outcome)
 		if e.Status == 200 {
 			c.LatencyMS = float64((e.At-c.From).Microseconds())/1000 + cs.roundTrips[c.Series]
 		}
 	}
-}
-
-// outcomeOf returns the outcome that a response has recorded. The history of an earlier release has only the status,
-// so cause must say why a search was throttled.
-func outcomeOf(response *history.Event, cause string) outcome.Outcome {
-	switch {
-	case response.Outcome != "" || response.Status == 200:
-		return outcome.Named(response.Outcome)
-	case response.Status != 429:
-		return outcome.Failed
-	case cause == "":
-		return outcome.Rejected
-	case cause == outcome.Metrics.OtherCause.Name:
-		return outcome.Throttled
-	}
-	return outcome.Named(cause)
 }

@@ -30,7 +30,7 @@ type stateID struct {
 }
 
 type commit struct {
-	leader string        // "" if the history has no elections, as from an early release
+	leader string        // "" if the history has no election
 	at     time.Duration // when the first applier received the state
 	exact  bool          // If this is false, the commit may have been earlier than that.
 }
@@ -78,7 +78,7 @@ func findCommits(r *result.Result, events *history.List, narrator *narration.Nar
 		}
 		switch a, kind := appliers[e.Node], probe.Step(e.Kind); {
 		case kind == history.ReplicaEvent && e.Detail == rarepath.Elected:
-			leaders[remoteOf(r, e.Node)] = e.Node
+			leaders[r.RemoteOf(e.Node)] = e.Node
 		case kind == history.NodeStarted:
 			a.started = e.At
 		case kind == probe.ClusterProposed:
@@ -93,7 +93,7 @@ func findCommits(r *result.Result, events *history.List, narrator *narration.Nar
 }
 
 func (cs *commits) receive(e *history.Event, a *applierLog, leaders map[string]string) {
-	id := stateID{remoteOf(cs.result, e.Node), e.Version}
+	id := stateID{cs.result.RemoteOf(e.Node), e.Version}
 	c, known := cs.all[id]
 	if !known {
 		leader := leaders[id.remote]
@@ -118,7 +118,7 @@ func (cs *commits) deliver(c commit, received *history.Event) {
 
 // describeDelay returns what follows "publishes state v7", such as ", 8 s after m1 committed it".
 func (cs *commits) describeDelay(published *history.Event) string {
-	c := cs.all[stateID{remoteOf(cs.result, published.Node), published.Version}]
+	c := cs.all[stateID{cs.result.RemoteOf(published.Node), published.Version}]
 	delay, who := published.At-c.at, c.leader
 	switch {
 	case c.leader == "", c.leader == published.Node && delay < time.Millisecond:

@@ -17,9 +17,7 @@ func newLimitChanges(r *result.Result) limitChanges {
 	l := limitChanges{r, map[string][]result.LimitChange{}}
 	if r.Timeline != nil {
 		for _, c := range r.Timeline.Limits {
-			// remoteOf also works for a group, because a remote cluster's groups have the same prefix as its
-			// nodes.
-			remote := remoteOf(r, c.Group)
+			remote := r.RemoteOf(c.Group)
 			l.byRemote[remote] = append(l.byRemote[remote], c)
 		}
 	}
@@ -27,7 +25,7 @@ func newLimitChanges(r *result.Result) limitChanges {
 }
 
 func (l limitChanges) changedGroups(node string, before, after uint64) (groups []string) {
-	changes := l.byRemote[remoteOf(l.result, node)]
+	changes := l.byRemote[l.result.RemoteOf(node)]
 	from := sort.Search(len(changes), func(i int) bool { return changes[i].Version > before })
 	for _, c := range changes[from:] {
 		if c.Version > after {

@@ -22,10 +22,8 @@ type Run struct {
 	Rows     []*RunRow     `json:"rows"`
 	Messages []*Message    `json:"messages"`
 	Buckets  []*Bucket     `json:"buckets"`
-	// Faults is set only for a result without a timeline of its own, as from an early release.
+	// Faults is set only for a result without a timeline of its own, which is that of a run without loads and rows of steps.
 	Faults []result.Change `json:"-"`
-
-	hasOutcomes bool // true if some event has a [history.Event.Outcome]
 }
 
 // RunRow is a row of a run.
@@ -95,7 +93,6 @@ func ofRun(r *result.Result, events *history.List) *Run {
 	b.uncounted = findUncountedPermits(events, narrator)
 
 	timeline := &Run{Clients: b.clients.all, Messages: b.messages()}
-	timeline.hasOutcomes = findEvent(events, 0, func(e history.Event) bool { return e.Outcome != "" }) >= 0
 	timeline.Rows = b.rows()
 	timeline.Buckets = b.addPanels(timeline.Rows)
 	if events.Len() > 0 {

@@ -2,7 +2,6 @@ package timeline_test
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,7 +11,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
-	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/report"
 	"github.com/wlmsim/wlmsim/sim/internal/report/page/timeline"
@@ -454,7 +452,6 @@ steps:
 	}
 }
 
-// Early releases stored neither the limits nor the replies of owners.
 func TestWhatAHistoryLacksIsUnknown(t *testing.T) {
 	r := runBuilder(t, small+`groups: {g: {shared_limit: 1}}
 steps:
@@ -470,25 +467,4 @@ steps:
 	requireLines(t, describeRun(got), []string{`^a#2 is throttled \|.*shared limit 1$`, `^b searches.*shared limit unknown$`, `\(1 other or unknown\).* limit \[1 3\]`}, "")
 	leave := got.Faults[slices.IndexFunc(got.Faults, func(c result.Change) bool { return c.Description == "d2 leaves" })]
 	require.InDelta(t, 0.001, leave.To-leave.From, 1e-6, "the crash ends the leave")
-}
-
-func TestHistoriesOfAllReleasesHaveATimeline(t *testing.T) {
-	testenv.NeedClone(t)
-	paths, err := filepath.Glob(root + "/sim/tests/releases/testdata/stored/*/results/out/*/history.jsonl")
-	require.NoError(t, err)
-	require.NotEmpty(t, paths)
-	for _, path := range paths {
-		text, err := os.ReadFile(path)
-		require.NoError(t, err)
-		_, events, err := history.Read(strings.NewReader(string(text)))
-		require.NoError(t, err, path)
-		stored, err := os.Open(filepath.Join(filepath.Dir(path), "result.json"))
-		require.NoError(t, err)
-		results, err := report.Read(stored)
-		require.NoError(t, stored.Close())
-		require.NoError(t, err, path)
-
-		want := []string{`is throttled.*is not counted.*counters false`, `creates the counters`}
-		requireLines(t, describeRun(timeline.OfRun(results[0], events)), want, `^!`)
-	}
 }

@@ -82,19 +82,8 @@ func newScheduleBuilder(setup, steps []result.Step, limits []result.LimitChange)
 		})
 	}
 	s.narrator = narration.New(&s.events)
-	for i, step := range s.steps {
-		// Correct the words in an earlier release's result. Those releases stored "is throttled" even for a search
-		// that was then admitted.
-		if !s.knowsStart() && step.Kind == string(probe.Rejected) && s.narrator.LosesThrottling(i) {
-			s.steps[i].Words = s.narrator.Words(i)
-		}
-	}
 	return s
 }
-
-// knowsStart reports whether the result says what the nodes had before the first step. The result of an earlier
-// release does not, so its counters and permits are unknown.
-func (s *scheduleBuilder) knowsStart() bool { return s.start > 0 }
 
 func (s *scheduleBuilder) timeline(checks []result.Check, text string) *Schedule {
 	rows := s.rows()
@@ -234,7 +223,7 @@ func (s *scheduleBuilder) shade(rows []*ScheduleRow, lag *narration.Lag) {
 		row.Lag = true
 		switch {
 		case i > 0:
-		case lag.NewGroups != nil && s.knowsStart():
+		case lag.NewGroups != nil:
 			row.LagNote = "searches can see " + describeNewGroups(lag.NewGroups)
 		default:
 			row.LagNote = "searches read the new state, but its listeners have not finished"
@@ -245,12 +234,6 @@ func (s *scheduleBuilder) shade(rows []*ScheduleRow, lag *narration.Lag) {
 func (s *scheduleBuilder) addPanels(rows []*ScheduleRow) {
 	panels := newPanels(s.recordedLimits(), findUncountedPermits(&s.events, s.narrator), "the initial state")
 	groups := s.shownGroups()
-	if !s.knowsStart() {
-		groups = nil
-		for _, node := range s.lanes.nodes {
-			panels.nodes.Observe(&history.Event{Kind: string(probe.ApplierPublished), Node: node})
-		}
-	}
 
 	next := 0
 	for _, row := range rows {
