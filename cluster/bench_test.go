@@ -25,7 +25,7 @@ func BenchmarkUpdateGroup(b *testing.B) {
 
 // Creating a rule compares it with every other one.
 func BenchmarkCreateRuleAmong10000(b *testing.B) {
-	s := apply(b, cluster.Empty(), create(group("g", "g")), &cluster.PutSettings{SettingsChange: cluster.SettingsChange{Persistent: map[string]*string{cluster.SettingMaxRules: ptr("20000")}}})
+	s := apply(b, cluster.Empty(), create(group("g", "g")), &cluster.PutSettings{Persistent: map[string]*string{cluster.SettingMaxRules: new("20000")}})
 	rule := func(n int) *cluster.CreateRule {
 		return &cluster.CreateRule{Rule: cluster.Rule{ID: fmt.Sprintf("%08d", n), Description: "d", WorkloadGroup: "g", Usernames: []string{fmt.Sprint("user", n)}}}
 	}

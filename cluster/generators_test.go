@@ -118,7 +118,7 @@ func modeledCommand() *rapid.Generator[cluster.Command] {
 		case 2:
 			return &cluster.DeleteGroup{Name: name}
 		case 3:
-			return &cluster.PutSettings{SettingsChange: cluster.SettingsChange{Persistent: patches.Draw(t, "persistent"), Transient: patches.Draw(t, "transient")}}
+			return &cluster.PutSettings{Persistent: patches.Draw(t, "persistent"), Transient: patches.Draw(t, "transient")}
 		case 4:
 			return &cluster.CreateRule{Rule: cluster.Rule{ID: name, Description: name, WorkloadGroup: names.Draw(t, "group"), IndexPatterns: lists.Draw(t, "indices"),
 				Usernames: lists.Draw(t, "users"), Roles: lists.Draw(t, "roles"), UpdatedAt: at}}

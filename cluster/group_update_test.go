@@ -37,7 +37,7 @@ func TestAPartialUpdateChangesOnlyTheGivenFields(t *testing.T) {
 		{"node_limit null", cluster.UpdateGroup{Throttling: cluster.ThrottlingPatch{NodeLimit: noLimit}}, nil, needsLimit},
 		{"attribute null", cluster.UpdateGroup{Throttling: cluster.ThrottlingPatch{Attribute: noBy}}, nil, "throttling.attribute is required when a throttle limit is set"},
 		{"node_limit 0", cluster.UpdateGroup{Throttling: cluster.ThrottlingPatch{NodeLimit: cluster.Give[int64](0)}}, nil, ceiling},
-		{"a setting is added and one removed", cluster.UpdateGroup{Settings: cluster.SettingsPatch{Set: map[string]*string{"search.max_buckets": nil, "override_request_values": ptr("true")}}}, func(g *cluster.Group) { g.Settings = map[string]string{"override_request_values": "true"} }, ""},
+		{"a setting is added and one removed", cluster.UpdateGroup{Settings: cluster.SettingsPatch{Set: map[string]*string{"search.max_buckets": nil, "override_request_values": new("true")}}}, func(g *cluster.Group) { g.Settings = map[string]string{"override_request_values": "true"} }, ""},
 		{"settings null or {}", cluster.UpdateGroup{Settings: cluster.SettingsPatch{Clear: true}}, func(g *cluster.Group) { g.Settings = nil }, ""},
 		{"the old limit does not count in the sum", cluster.UpdateGroup{ResourceLimits: map[string]float64{"cpu": 0.99}}, func(g *cluster.Group) { g.ResourceLimits["cpu"] = 0.99 }, ""},
 	}
@@ -88,7 +88,7 @@ func TestInvalidUpdatesAreRejectedInAnyState(t *testing.T) {
 		{"unknown attribute", cluster.UpdateGroup{Throttling: cluster.ThrottlingPatch{Attribute: cluster.Give[cluster.Attribute]("x")}}, "throttling.attribute must be one of [group, username, role] but was 'x'"},
 		{"negative node_limit", cluster.UpdateGroup{Throttling: cluster.ThrottlingPatch{NodeLimit: cluster.Give[int64](-1)}}, "throttling.node_limit must be non-negative but was -1"},
 		{"node_limit 0", cluster.UpdateGroup{Throttling: cluster.ThrottlingPatch{NodeLimit: cluster.Give[int64](0)}}, ceiling},
-		{"negative setting", cluster.UpdateGroup{Settings: cluster.SettingsPatch{Set: map[string]*string{"search.max_buckets": ptr("-1")}}}, "Invalid value '-1' for search.max_buckets: Failed to parse value [-1] for setting [search.max_buckets] must be >= 0"},
+		{"negative setting", cluster.UpdateGroup{Settings: cluster.SettingsPatch{Set: map[string]*string{"search.max_buckets": new("-1")}}}, "Invalid value '-1' for search.max_buckets: Failed to parse value [-1] for setting [search.max_buckets] must be >= 0"},
 	}
 
 	for _, row := range rows {

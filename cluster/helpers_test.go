@@ -8,7 +8,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-func ptr[T any](v T) *T { return &v }
+func ptr[T any](v T) *T { return new(v) }
 
 func group(id, name string) cluster.Group {
 	return cluster.Group{ID: id, Name: name, ResiliencyMode: cluster.Enforced, ResourceLimits: map[string]float64{"cpu": 0.01}, UpdatedAt: 1}
@@ -38,7 +38,7 @@ func seedCommands() []cluster.Command {
 		&cluster.PutNode{Node: cluster.Node{Name: "d1", ID: "id1", Roles: []cluster.Role{cluster.Data}}},
 		create(throttledGroup("a", "a", cluster.ByUsername, 5)),
 		create(group("b", "b")),
-		&cluster.PutSettings{SettingsChange: cluster.SettingsChange{Persistent: map[string]*string{cluster.SettingMode: ptr("enabled")}, Transient: map[string]*string{cluster.SettingMode: nil}}},
+		&cluster.PutSettings{Persistent: map[string]*string{cluster.SettingMode: new("enabled")}, Transient: map[string]*string{cluster.SettingMode: nil}},
 		&cluster.UpdateGroup{Name: "a", ResourceLimits: map[string]float64{"memory": 0.2}, Throttling: cluster.ThrottlingPatch{NodeLimit: cluster.Give[int64](7)}, UpdatedAt: 2},
 		&cluster.CreateRule{Rule: cluster.Rule{ID: "a", Description: "d", WorkloadGroup: "a", Usernames: []string{"u"}, UpdatedAt: 3}},
 		&cluster.CreateRule{Rule: cluster.Rule{ID: "b", Description: "d", WorkloadGroup: "b", Roles: []string{"r"}, UpdatedAt: 3}},
@@ -49,8 +49,8 @@ func seedCommands() []cluster.Command {
 		&cluster.DeleteRule{ID: "b"},
 		&cluster.DeleteGroup{Name: "b"},
 		&cluster.PutNode{Node: cluster.Node{Name: "d2", ID: "id2", Roles: []cluster.Role{cluster.Data, cluster.Manager}}},
-		&cluster.UpdateIndices{Index: "a", Replicas: ptr(1), Settings: map[string]string{"refresh_interval": "-1"}},
-		&cluster.ChangeAliases{Actions: []cluster.AliasAction{{Index: "a", Name: "other", Add: &cluster.Alias{Write: ptr(true)}}}},
+		&cluster.UpdateIndices{Index: "a", Replicas: new(1), Settings: map[string]string{"refresh_interval": "-1"}},
+		&cluster.ChangeAliases{Actions: []cluster.AliasAction{{Index: "a", Name: "other", Add: &cluster.Alias{Write: new(true)}}}},
 		&cluster.PutTrouble{Trouble: &cluster.Trouble{ID: "t", Kind: "pool", Next: 2, Share: 1}},
 		&cluster.CountTrouble{ID: "t"},
 		&cluster.RemoveNode{Name: "d2"},

@@ -76,11 +76,12 @@ func (r *Rule) check(strict bool) error {
 	if len(faults) == 0 {
 		return nil
 	}
-	reason := faults[0]
+	var reason strings.Builder
+	reason.WriteString(faults[0])
 	for i, fault := range faults[1:] {
-		reason += fmt.Sprintf(";%d: %s", i+2, fault)
+		fmt.Fprintf(&reason, ";%d: %s", i+2, fault)
 	}
-	return Errorf(Validation, "%s", reason)
+	return Errorf(Validation, "%s", reason.String())
 }
 
 // faults returns the messages of all validation errors of a rule. strict is [CreateRule.Strict].

@@ -140,7 +140,7 @@ func TestRulesAreUniqueAndLimited(t *testing.T) {
 	rule := func(id string, users ...string) *cluster.CreateRule {
 		return &cluster.CreateRule{Rule: cluster.Rule{ID: id, Description: "d", WorkloadGroup: "g", Usernames: users}}
 	}
-	ten := &cluster.PutSettings{SettingsChange: cluster.SettingsChange{Transient: map[string]*string{cluster.SettingMaxRules: ptr("10")}}}
+	ten := &cluster.PutSettings{Transient: map[string]*string{cluster.SettingMaxRules: new("10")}}
 	s := apply(t, cluster.Empty(), ten, create(group("g", "g")), rule("1", "a", "b"))
 	refused := func(c cluster.Command, kind cluster.Kind, message string) {
 		t.Helper()

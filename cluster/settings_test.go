@@ -75,7 +75,7 @@ func TestInvalidSettingsHaveOpenSearchsErrors(t *testing.T) {
 		})
 	}
 
-	static := cluster.SettingsChange{Transient: map[string]*string{cluster.SettingRuleRefresh: ptr("1000")}}
+	static := cluster.SettingsChange{Transient: map[string]*string{cluster.SettingRuleRefresh: new("1000")}}
 	require.NoError(t, static.Validate(false))
 	require.EqualError(t, static.Validate(true), "transient setting [wlm.rule.sync_refresh_interval_ms], not dynamically updateable")
 
@@ -88,26 +88,27 @@ func TestInvalidSettingsHaveOpenSearchsErrors(t *testing.T) {
 }
 
 func TestACancellationThresholdMustNotBeBelowTheRejectionOne(t *testing.T) {
-	low := cluster.SettingsChange{Persistent: map[string]*string{cluster.SettingCPUCancellation: ptr("0.7")}}
+	low := cluster.SettingsChange{Persistent: map[string]*string{cluster.SettingCPUCancellation: new("0.7")}}
 	_, err := cluster.Apply(cluster.Empty(), &cluster.PutSettings{SettingsChange: low})
 	require.EqualError(t, err, "wlm.workload_group.node.cpu_cancellation_threshold value should not be less than wlm.workload_group.node.cpu_rejection_threshold")
 
-	low.Persistent[cluster.SettingCPURejection] = ptr("0.7")
+	low.Persistent[cluster.SettingCPURejection] = new("0.7")
 	apply(t, cluster.Empty(), &cluster.PutSettings{SettingsChange: low})
 }
 
 func TestTransientSettingsTakePrecedence(t *testing.T) {
 	put := func(persistent, transient *string) *cluster.PutSettings {
-		return &cluster.PutSettings{SettingsChange: cluster.SettingsChange{
-			Persistent: map[string]*string{cluster.SettingMode: persistent}, Transient: map[string]*string{cluster.SettingMode: transient}}}
+		return &cluster.PutSettings{
+			Persistent: map[string]*string{cluster.SettingMode: persistent}, Transient: map[string]*string{cluster.SettingMode: transient},
+		}
 	}
 	s := cluster.Empty()
 	require.Equal(t, cluster.MonitorOnly, s.Mode())
 
-	s = apply(t, s, put(ptr("enabled"), ptr("disabled")))
+	s = apply(t, s, put(new("enabled"), new("disabled")))
 	require.Equal(t, cluster.Disabled, s.Mode())
 
-	s = apply(t, s, put(ptr("enabled"), nil))
+	s = apply(t, s, put(new("enabled"), nil))
 	require.Equal(t, cluster.Enabled, s.Mode())
 
 	s = apply(t, s, put(nil, nil))

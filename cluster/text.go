@@ -16,8 +16,8 @@ func checkText(v reflect.Value) error {
 	case reflect.Pointer, reflect.Interface:
 		return checkText(v.Elem())
 	case reflect.Struct:
-		for i := range v.NumField() {
-			if err := checkText(v.Field(i)); err != nil {
+		for _, field := range v.Fields() {
+			if err := checkText(field); err != nil {
 				return err
 			}
 		}

@@ -164,7 +164,7 @@ func TestAShardThatCannotLoadItsHitsIsMissing(t *testing.T) {
 	whole := newWorld(t, options{})
 	require.Less(t, len(response.Hits), len(requireCompleted(t, whole.search(t.Context(), r)).Hits))
 
-	r.AllowPartial = ptr(false)
+	r.AllowPartial = new(false)
 	var failure *coordinator.SearchError
 	require.ErrorAs(t, w.search(t.Context(), r).err, &failure)
 	require.Equal(t, []string{"fetch", coordinator.PartialFailure}, []string{failure.Phase, failure.Reason})

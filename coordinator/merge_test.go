@@ -196,10 +196,10 @@ func TestTheShardsOfAMissingNodeAreFailures(t *testing.T) {
 	require.Equal(t, wire.NodeNotConnected, response.Shards.Failures[0].Kind)
 	require.Contains(t, response.Shards.Failures[0].Reason, "[d2] no such node")
 
-	w.apply(&cluster.PutSettings{SettingsChange: cluster.SettingsChange{Transient: map[string]*string{cluster.SettingAllowPartialResults: ptr("false")}}})
+	w.apply(&cluster.PutSettings{Transient: map[string]*string{cluster.SettingAllowPartialResults: new("false")}})
 	require.ErrorContains(t, w.search(t.Context(), searchIn("one", "g")).err, coordinator.PartialFailure)
 
 	yes := searchIn("one", "g")
-	yes.AllowPartial = ptr(true)
+	yes.AllowPartial = new(true)
 	requireCompleted(t, w.search(t.Context(), yes))
 }

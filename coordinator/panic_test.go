@@ -59,8 +59,7 @@ func TestAPanicOrAnErrorAfterTheAdmissionReleasesThePermit(t *testing.T) {
 				for range times {
 					a := w.search(t.Context(), searchIn("bad", "g"))
 					require.Nil(t, a.response)
-					var failure *coordinator.SearchError
-					if errors.As(a.err, &failure) {
+					if failure, ok := errors.AsType[*coordinator.SearchError](a.err); ok {
 						require.Equal(t, coordinator.AllShardsFailed, failure.Reason)
 					} else {
 						require.Equal(t, cluster.IllegalState, cluster.KindOf(a.err))

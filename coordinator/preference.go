@@ -171,8 +171,8 @@ func murmur3(data []byte) uint32 {
 		h = bits.RotateLeft32(h, 13)*5 + 0xe6546b64
 	}
 	k := uint32(0)
-	for i := len(rest) - 1; i >= 0; i-- {
-		k = k<<8 | uint32(rest[i])
+	for _, r := range slices.Backward(rest) {
+		k = k<<8 | uint32(r)
 	}
 	h ^= bits.RotateLeft32(k*c1, 15) * c2
 	h ^= uint32(len(data))

@@ -164,7 +164,7 @@ func TestOvertakenRefreshLoadsNothing(t *testing.T) {
 }
 
 func TestSearchIsToldWhichBugMisassignedIt(t *testing.T) {
-	monitorOnly := &cluster.PutSettings{SettingsChange: cluster.SettingsChange{Transient: map[string]*string{cluster.SettingMode: new("monitor_only")}}}
+	monitorOnly := &cluster.PutSettings{Transient: map[string]*string{cluster.SettingMode: new("monitor_only")}}
 	rows := []struct {
 		name    string
 		prepare func(w *world)

@@ -188,7 +188,7 @@ func TestTagsFollowTheClustersMode(t *testing.T) {
 		t.Run(string(row.mode), func(t *testing.T) {
 			w := tagWorld(t)
 			w.rule("1", "a", "user=alice")
-			w.apply(&cluster.PutSettings{SettingsChange: cluster.SettingsChange{Transient: map[string]*string{cluster.SettingMode: ptr(string(row.mode))}}})
+			w.apply(&cluster.PutSettings{Transient: map[string]*string{cluster.SettingMode: new(string(row.mode))}})
 
 			require.Equal(t, row.want, w.tagged(asUser(t.Context(), "alice"), coordinator.Request{Index: "logs"}))
 		})
@@ -216,7 +216,7 @@ func TestASearchWithAGroupHeaderAndAMatchingRule(t *testing.T) {
 				w.createGroup(name, cluster.ByGroup, 100)
 			}
 			w.rule("1", "a", "user=alice")
-			w.apply(&cluster.PutSettings{SettingsChange: cluster.SettingsChange{Transient: map[string]*string{cluster.SettingMode: ptr(string(row.mode))}}})
+			w.apply(&cluster.PutSettings{Transient: map[string]*string{cluster.SettingMode: new(string(row.mode))}})
 			w.c.RefreshRules()
 
 			a := w.search(asUser(t.Context(), "alice"), coordinator.Request{Index: "logs", GroupHeader: row.header})

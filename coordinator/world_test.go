@@ -82,7 +82,7 @@ func buildWorld(t testing.TB, o options) *world {
 	require.NoError(t, err)
 
 	enabled := string(cluster.Enabled)
-	w.apply(&cluster.PutSettings{SettingsChange: cluster.SettingsChange{Persistent: map[string]*string{cluster.SettingMode: &enabled}}})
+	w.apply(&cluster.PutSettings{Persistent: map[string]*string{cluster.SettingMode: &enabled}})
 	for i := range o.dataNodes {
 		name := fmt.Sprintf("d%d", i+1)
 		w.apply(&cluster.PutNode{Node: cluster.Node{Name: name, ID: name, Roles: []cluster.Role{cluster.Data}}})

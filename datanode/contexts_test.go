@@ -37,7 +37,7 @@ func ask(t rapid.TB, d *datanode.DataNode, r *wire.SearchRequest) *wire.SearchAn
 func TestScrollContextsAgreeWithAModel(t *testing.T) {
 	most := "3"
 	logs := stateWith(t, "logs", 1, cluster.ServiceTime{})
-	logs, err := cluster.Apply(logs, &cluster.PutSettings{SettingsChange: cluster.SettingsChange{Transient: map[string]*string{cluster.SettingMaxScrolls: &most}}})
+	logs, err := cluster.Apply(logs, &cluster.PutSettings{Transient: map[string]*string{cluster.SettingMaxScrolls: &most}})
 	require.NoError(t, err)
 	all := request("all", 0, 0)
 	all.Size = 1000

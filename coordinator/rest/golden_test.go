@@ -83,7 +83,7 @@ func parseExchanges(t *testing.T, text string) (list []*exchange) {
 		x.want = want
 
 		var body []string
-		for _, line := range strings.Split(strings.TrimSuffix(input, "\n"), "\n") {
+		for line := range strings.SplitSeq(strings.TrimSuffix(input, "\n"), "\n") {
 			switch {
 			case x.method == "" && strings.HasPrefix(line, "#"):
 				x.comments = append(x.comments, line)

@@ -55,7 +55,7 @@ func newFakeCluster(t testing.TB) *fakeCluster {
 	}
 
 	mode := string(cluster.Enabled)
-	f.apply(t, &cluster.PutSettings{SettingsChange: cluster.SettingsChange{Persistent: map[string]*string{cluster.SettingMode: &mode}}})
+	f.apply(t, &cluster.PutSettings{Persistent: map[string]*string{cluster.SettingMode: &mode}})
 	return f
 }
 

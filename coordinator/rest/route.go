@@ -97,11 +97,9 @@ func newRoutes(apis []api) []*route {
 		}
 		for _, pattern := range a.patterns {
 			routes = append(routes, &route{
-				Route: Route{
-					Pattern: pattern,
-					Methods: slices.Sorted(maps.Keys(a.handlers)),
-					Params:  a.paramNames(),
-				},
+				Pattern:  pattern,
+				Methods:  slices.Sorted(maps.Keys(a.handlers)),
+				Params:   a.paramNames(),
 				api:      &a,
 				segments: segments(pattern),
 				number:   len(routes),

@@ -32,11 +32,12 @@ func (f *violations) add(bad bool, format string, args ...any) {
 
 // invalid returns OpenSearch's error for a request that fails validation. It numbers the messages.
 func invalid(messages ...string) error {
-	text := "Validation Failed: "
+	var text strings.Builder
+	text.WriteString("Validation Failed: ")
 	for i, message := range messages {
-		text += itoa(i+1) + ": " + message + ";"
+		text.WriteString(itoa(i+1) + ": " + message + ";")
 	}
-	return cluster.Errorf(actionValidation, "%s", text)
+	return cluster.Errorf(actionValidation, "%s", text.String())
 }
 
 // nextPageBody is the body of a request for the next page of a scroll.

@@ -113,7 +113,7 @@ func (c *call) cancelTask() error {
 		return err
 	}
 	answers, failures := c.askTasks([]string{node}, TaskQuery{
-		Filter: task.Filter{Number: id.Number},
+		Number: id.Number,
 		Cancel: true,
 		Reason: cancelReason,
 		Wait:   c.flag("wait_for_completion", false),
@@ -158,7 +158,7 @@ func (c *call) getTask() error {
 	if err != nil {
 		return err
 	}
-	q := TaskQuery{Filter: task.Filter{Number: id.Number}}
+	q := TaskQuery{Number: id.Number}
 	var found *task.Info
 	for found == nil || wait && pause(ctx, healthPoll) {
 		answers, failures := c.visibleTasks(ctx, []string{node}, q)

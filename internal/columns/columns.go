@@ -67,11 +67,11 @@ func Lines(rows [][]string, most int) []string {
 	}
 	var lines []string
 	for _, row := range rows {
-		line := ""
+		var line strings.Builder
 		for i, cell := range row {
-			line += strings.Repeat(" ", Gap) + Pad(cell, widths[i])
+			line.WriteString(strings.Repeat(" ", Gap) + Pad(cell, widths[i]))
 		}
-		lines = append(lines, strings.TrimRight(line, " "))
+		lines = append(lines, strings.TrimRight(line.String(), " "))
 	}
 	return lines
 }

@@ -56,7 +56,7 @@ func TestStatusIsReadByValue(t *testing.T) {
 }
 
 func TestStatusIsFoundUnderTheNamesOfProxies(t *testing.T) {
-	for _, name := range strings.Fields(`DownstreamStatus OriginStatus http.response.status_code http.status_code
+	for name := range strings.FieldsSeq(`DownstreamStatus OriginStatus http.response.status_code http.status_code
 		httpRequest.status EdgeResponseStatus elb_status_code target_status_code sc-status res.statusCode
 		responseCode upstream_status http_status http_code attributes.http.response.status_code proxy_status`) {
 		for _, text := range logsWith(name, "429", "401.0", "200", "200") {

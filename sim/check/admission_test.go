@@ -27,7 +27,7 @@ func TestAdmissionMatchesGivesTheReasonOfTheModel(t *testing.T) {
 		"the mode is monitor_only in version 2":                                                          {"monitor_only", cluster.ByGroup, probe.Rejected},
 		"in version 2 the mode is enabled and its group has resiliency_mode enforced, with node_limit 3": {"enabled", cluster.ByGroup, probe.FannedOut},
 	} {
-		state, err := cluster.Apply(cluster.Empty(), &cluster.PutSettings{SettingsChange: cluster.SettingsChange{Persistent: map[string]*string{cluster.SettingMode: &row.mode}}})
+		state, err := cluster.Apply(cluster.Empty(), &cluster.PutSettings{Persistent: map[string]*string{cluster.SettingMode: &row.mode}})
 		require.NoError(t, err)
 		state, err = cluster.Apply(state, switches.DimensionKey.Create(cluster.Group{
 			ID: id, Name: "g", ResiliencyMode: cluster.Enforced, ResourceLimits: map[string]float64{"cpu": 0.1},

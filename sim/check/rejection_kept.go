@@ -50,10 +50,10 @@ const throttleListener = "wlm"
 
 func newRejectionKept(m *model) *rejectionKept {
 	return &rejectionKept{
-		modelCheck: modelCheck{model: m},
-		throttled:  map[request]throttledSearch{},
-		maps:       map[incarnation]counterMap{},
-		faults:     counterFaults{},
+		model:     m,
+		throttled: map[request]throttledSearch{},
+		maps:      map[incarnation]counterMap{},
+		faults:    counterFaults{},
 	}
 }
 

@@ -43,7 +43,7 @@ func (r *ruleRun) apply(c cluster.Command) {
 }
 
 func (r *ruleRun) setMode(mode string) {
-	r.apply(&cluster.PutSettings{SettingsChange: cluster.SettingsChange{Persistent: map[string]*string{cluster.SettingMode: &mode}}})
+	r.apply(&cluster.PutSettings{Persistent: map[string]*string{cluster.SettingMode: &mode}})
 }
 
 func (r *ruleRun) rule(group string, users, indices []string) (id string) {

@@ -136,7 +136,7 @@ func appendTexts(texts []string, v reflect.Value) []string {
 	case reflect.Pointer, reflect.Interface:
 		texts = appendTexts(texts, v.Elem())
 	case reflect.Struct:
-		for i := range v.NumField() {
+		for i := range v.NumField() { // v.Fields would allocate, for every search.
 			texts = appendTexts(texts, v.Field(i))
 		}
 	case reflect.Map:

@@ -129,7 +129,7 @@ func TestStatesEqualListsAllDifferences(t *testing.T) {
 	b := apply(t,
 		&cluster.PutNode{Node: cluster.Node{Name: "d1", ID: "y", Roles: []cluster.Role{cluster.Data}}},
 		&cluster.CreateIndex{Name: "logs", UUID: "u", Shards: 1},
-		&cluster.PutSettings{SettingsChange: cluster.SettingsChange{Persistent: map[string]*string{cluster.SettingMode: ptr("enabled")}}},
+		&cluster.PutSettings{Persistent: map[string]*string{cluster.SettingMode: new("enabled")}},
 	)
 	r := runCheck(wlm.Switches{}, scenario.StatesEqual, nil, &check.Facts{Settle: &check.Settle{}, States: []check.NodeState{{Node: "a", State: a}, {Node: "b", State: b}}})
 	require.Equal(t, check.Failed, r.Verdict)
@@ -146,8 +146,6 @@ func TestStatesEqualNamesANestedField(t *testing.T) {
 	r := runCheck(wlm.Switches{}, scenario.StatesEqual, nil, &check.Facts{Settle: &check.Settle{}, States: []check.NodeState{{Node: "a", State: limited(1)}, {Node: "b", State: limited(12)}}})
 	require.Contains(t, r.Message, " (throttling.node_limit: 1 vs 12)")
 }
-
-func ptr[T any](v T) *T { return &v }
 
 func TestPrincipalStays(t *testing.T) {
 	testAll(t, scenario.PrincipalStays, []testCase{

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"strings"
 	"sync"
 	"time"
 )
@@ -37,11 +38,12 @@ func (f *repeatFilter) Handle(ctx context.Context, r slog.Record) error {
 	if r.Level != slog.LevelWarn {
 		return f.Handler.Handle(ctx, r)
 	}
-	text := f.scope + r.Message
+	var text strings.Builder
+	text.WriteString(f.scope + r.Message)
 	for attr := range r.Attrs {
-		text += " " + attr.String()
+		text.WriteString(" " + attr.String())
 	}
-	switch f.recent.count(text, r.Time) {
+	switch f.recent.count(text.String(), r.Time) {
 	case 1:
 		return f.Handler.Handle(ctx, r)
 	case 2:

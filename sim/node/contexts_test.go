@@ -191,8 +191,9 @@ func TestContextsObeyKeepAliveAndCountLimits(t *testing.T) {
 		require.Contains(t, r.body, "[point_in_time.max_keep_alive]")
 
 		eight := "8"
-		hc.mustPropose("m1", &cluster.PutSettings{SettingsChange: cluster.SettingsChange{Transient: map[string]*string{
-			cluster.SettingMaxScrolls: &eight, cluster.SettingMaxPoints: &eight}}})
+		hc.mustPropose("m1", &cluster.PutSettings{Transient: map[string]*string{
+			cluster.SettingMaxScrolls: &eight, cluster.SettingMaxPoints: &eight,
+		}})
 		hc.awaitSameVersion("m1", "d1")
 		last := hc.requirePage(t, hc.send("m1", http.MethodPost, open, "")).ID // This uses six of d1's eight contexts.
 		r = hc.send("m1", http.MethodPost, open+"&allow_partial_search_results=false", "")

@@ -11,7 +11,7 @@ import (
 
 func TestTheSummarySaysWhatHappened(t *testing.T) {
 	one := func(v check.Verdict, name, message, schedule string) result.Check {
-		return result.Check{Result: check.Result{Verdict: v, Name: name, Message: message}, Schedule: schedule}
+		return result.Check{Verdict: v, Name: name, Message: message, Schedule: schedule}
 	}
 	failed := one(check.Failed, "expect a < 5", "expectation failed: a is 7, expected < 5\nreproduced 10 of 10 times", "")
 	forbidden := one(check.Failed, "never a > 0", "forbidden outcome is possible: a > 0, with a 1", "x y")
@@ -20,7 +20,7 @@ func TestTheSummarySaysWhatHappened(t *testing.T) {
 	const commas, merged = "names are joined and split on commas", "a search counts against the limit of another user or role, because "
 	const splits = "the node splits a name at a comma"
 	known := func(invariant, why string) result.Check {
-		return result.Check{Result: check.Result{Verdict: check.ExpectedFailure, Name: invariant, KnownBugs: check.ListOf(why)}}
+		return result.Check{Verdict: check.ExpectedFailure, Name: invariant, KnownBugs: check.ListOf(why)}
 	}
 	errors := result.Searches{Sent: 50, Served: 9, Refused: 1, Failed: 40}
 	race := func() *result.Exploration {

@@ -30,8 +30,8 @@ func TestEveryExampleParses(t *testing.T) {
 func TestTheCatalogIsComplete(t *testing.T) {
 	var want, got []string
 	action := reflect.TypeFor[scenario.Action]()
-	for i := range action.NumField() {
-		name, _, _ := strings.Cut(action.Field(i).Tag.Get("yaml"), ",")
+	for field := range action.Fields() {
+		name, _, _ := strings.Cut(field.Tag.Get("yaml"), ",")
 		if name != "allow_no_effect" { // it qualifies an action
 			want = append(want, name)
 		}

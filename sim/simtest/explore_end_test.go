@@ -44,7 +44,7 @@ func (r *timedRecorder) Deadline() (time.Time, bool) { return r.deadline, !r.dea
 
 // exploredUntil explores within a test that has a deadline, and returns its errors.
 func exploredUntil(deadline time.Time, o simtest.Exploration) (string, *result.Result) {
-	r := &timedRecorder{recorder: recorder{name: "TestTimed"}, deadline: deadline}
+	r := &timedRecorder{name: "TestTimed", deadline: deadline}
 	res := simtest.Explore(r, o)
 	return r.text.String(), res
 }

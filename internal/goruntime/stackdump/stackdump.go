@@ -110,7 +110,7 @@ func parseHeader(line string) (Goroutine, bool) {
 	}
 	details, _, _ := strings.Cut(rest, "]")
 	state, _, _ := strings.Cut(details, ",")
-	return Goroutine{Summary: Summary{ID: id, State: strings.TrimSuffix(state, " (durable)")}}, true
+	return Goroutine{ID: id, State: strings.TrimSuffix(state, " (durable)")}, true
 }
 
 // frame is a call in a stack.

@@ -68,7 +68,7 @@ func withLimits(t *testing.T, limits ...int64) (j *limiterjudge.Judge, versions 
 		require.NoError(t, err)
 	}
 	apply(&cluster.PutNode{Node: cluster.Node{Name: "m1", ID: "m1", Roles: []cluster.Role{cluster.Data}}})
-	apply(&cluster.PutSettings{SettingsChange: cluster.SettingsChange{Persistent: map[string]*string{cluster.SettingMode: new("enabled")}}})
+	apply(&cluster.PutSettings{Persistent: map[string]*string{cluster.SettingMode: new("enabled")}})
 	apply(&cluster.CreateGroup{Form: cluster.KeyBy, Group: cluster.Group{
 		ID: groupID, Name: "g", ResiliencyMode: cluster.Enforced, ResourceLimits: map[string]float64{"cpu": 0.1},
 	}})

@@ -62,7 +62,7 @@ func TestStatesNameTheVersionAndThePartThatChanged(t *testing.T) {
 				require.NoError(t, err)
 				states.Add(state)
 			}
-			apply(&cluster.PutSettings{SettingsChange: cluster.SettingsChange{Persistent: map[string]*string{cluster.SettingMode: new("enabled")}}})
+			apply(&cluster.PutSettings{Persistent: map[string]*string{cluster.SettingMode: new("enabled")}})
 			apply(&cluster.PutNode{Node: cluster.Node{Name: long, Roles: []cluster.Role{cluster.Data}}})
 			c.write(state)
 			for i := range later {

@@ -171,7 +171,7 @@ expect: [s == 200]
 			verdict = check.Failed
 		}
 		r := &result.Result{Profile: "3.10", Seed: seed}
-		r.Add(result.Check{Result: check.Result{Name: "expect s == 200", Verdict: verdict, Kind: "expect", Line: f.Line("expect[0]")}})
+		r.Add(result.Check{Name: "expect s == 200", Verdict: verdict, Kind: "expect", Line: f.Line("expect[0]")})
 		return r, nil
 	}
 	failed, err := run(t.Context(), f, firstSeed)

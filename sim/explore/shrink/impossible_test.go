@@ -33,7 +33,7 @@ steps:
 		} else if sawImpossible {
 			stop()
 		}
-		r.Add(result.Check{Result: check.Result{Name: "no_panic", Verdict: check.Failed}})
+		r.Add(result.Check{Name: "no_panic", Verdict: check.Failed})
 		return r, nil
 	}
 	failed, err := alwaysFails(ctx, f, 0)
@@ -68,7 +68,7 @@ steps:
 			runsOnOneDataNode++
 			stop()
 		}
-		r.Add(result.Check{Result: check.Result{Name: "no_panic", Verdict: check.Failed}})
+		r.Add(result.Check{Name: "no_panic", Verdict: check.Failed})
 		return r, nil
 	}
 	failed, err := alwaysFails(ctx, f, 0)

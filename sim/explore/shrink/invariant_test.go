@@ -24,7 +24,7 @@ expect: [{never: b == 429}]
 `))
 	require.NoError(t, err)
 	failed := &result.Result{Profile: "3.10", Exploration: &result.Exploration{}}
-	failed.Add(result.Check{Result: check.Result{Name: "permits_bounded", Verdict: check.Failed}, Schedule: "a×6 b"})
+	failed.Add(result.Check{Name: "permits_bounded", Verdict: check.Failed, Schedule: "a×6 b"})
 	small, err := shrink(t.Context(), f, failed, func(f *scenario.File, last Failure) (Failure, bool) {
 		last.Check = "never b == 429"
 		_, found, err := Again(f, last, explore.Options{Schedules: 5})

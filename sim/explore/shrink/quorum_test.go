@@ -58,7 +58,7 @@ steps: [{at: 1s, crash: far-m1, disk: lost, for: 1s}]`},
 					return strings.Count(string(scenario.Print(f)), text) < strings.Count(row.text, text)
 				}
 				if !isCut("leave:") && !isCut("crash:") && !isCut("disk: lost") {
-					r.Add(result.Check{Result: check.Result{Name: "settles", Verdict: check.Failed}})
+					r.Add(result.Check{Name: "settles", Verdict: check.Failed})
 				}
 				return r, nil
 			}
@@ -92,7 +92,7 @@ steps: [{at: 1s, crash: m2, disk: lost, for: 2s}, {at: 20s, search: s}]`, buggy)
 func TestFileShrinksToOneManagerOnceNoStepTakesAVote(t *testing.T) {
 	alwaysFails := func(_ context.Context, _ *scenario.File, seed uint64) (*result.Result, error) {
 		r := &result.Result{Profile: "3.10", Seed: seed}
-		r.Add(result.Check{Result: check.Result{Name: "settles", Verdict: check.Failed}})
+		r.Add(result.Check{Name: "settles", Verdict: check.Failed})
 		return r, nil
 	}
 	small := shrinkSettles(t, `steps:
@@ -107,7 +107,7 @@ func TestLeaveOfADataNodeKeepsNoManager(t *testing.T) {
 	needsLeave := func(_ context.Context, f *scenario.File, seed uint64) (*result.Result, error) {
 		r := &result.Result{Profile: "3.10", Seed: seed}
 		if len(f.Steps) > 0 {
-			r.Add(result.Check{Result: check.Result{Name: "settles", Verdict: check.Failed}})
+			r.Add(result.Check{Name: "settles", Verdict: check.Failed})
 		}
 		return r, nil
 	}
@@ -141,7 +141,7 @@ func TestShrinkingAddsNoFailureOfSettles(t *testing.T) {
 	buggy := func(ctx context.Context, f *scenario.File, seed uint64) (*result.Result, error) {
 		r, err := inProcess(ctx, f, seed)
 		if err == nil && len(f.Steps) > 0 {
-			r.Add(result.Check{Result: check.Result{Name: "no_panic", Verdict: check.Failed}})
+			r.Add(result.Check{Name: "no_panic", Verdict: check.Failed})
 		}
 		return r, err
 	}

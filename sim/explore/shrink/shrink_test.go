@@ -122,7 +122,7 @@ steps:
 // fakeRunner returns a runner that simulates nothing. Each run fails the check that failedCheck names.
 func fakeRunner(failedCheck func(f *scenario.File, seed uint64) string) shrink.Runner {
 	return func(_ context.Context, f *scenario.File, seed uint64) (*result.Result, error) {
-		c := result.Check{Result: check.Result{Name: failedCheck(f, seed), Verdict: check.Failed}}
+		c := result.Check{Name: failedCheck(f, seed), Verdict: check.Failed}
 		return &result.Result{Profile: f.Filled().Profile, Seed: seed, Checks: []result.Check{c}}, nil
 	}
 }

@@ -81,7 +81,7 @@ func do(fault string, r *result.Result) {
 	switch fault {
 	case "fail":
 		r.Verdict, r.TraceHash = check.Failed, "failed"
-		r.Checks = []result.Check{{Result: check.Result{Name: "injected", Verdict: check.Failed, Message: "no"}}}
+		r.Checks = []result.Check{{Name: "injected", Verdict: check.Failed, Message: "no"}}
 	case "deadlock":
 		do("fail", r)
 		r.Checks[0].Name = "deadlock"

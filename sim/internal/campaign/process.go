@@ -105,11 +105,11 @@ func (s *supervisor) handleResult(r *result.Result) {
 		// gets an inconclusive check for the timeout. If it counted as finished, "wlmsim merge" would report a
 		// conflict with a later retry that passes.
 		r.Incomplete = true
-		r.Add(result.Check{Result: check.Result{
+		r.Add(result.Check{
 			Name:    ProcessCheck,
 			Verdict: check.Inconclusive,
 			Message: fmt.Sprintf("timeout after %v: the results may be incomplete", s.campaign.Limit),
-		}})
+		})
 	}
 
 	// Hand over the result, and kill the worker if no more results are wanted. Also kill it if the run has finished

@@ -60,7 +60,7 @@ func (c *campaign) twice(ctx context.Context, b batch) (*result.Result, error) {
 	}
 	r.Repeat = b.twiceCommand()
 
-	found := result.Check{Result: check.Result{Name: TwiceCheck, Verdict: check.Passed}}
+	found := result.Check{Name: TwiceCheck, Verdict: check.Passed}
 	switch {
 	case runs[0].TraceHash == "" || runs[1].TraceHash == "":
 		found.Verdict, found.Message = check.Inconclusive, "a run without a history cannot be compared"
@@ -102,9 +102,7 @@ func notCompared(first, stopped *result.Result) *result.Result {
 	}
 	r := first
 	r.Incomplete = true
-	r.Add(result.Check{Result: check.Result{
-		Name: TwiceCheck, Verdict: check.Inconclusive, Message: "the second run was stopped before its end",
-	}})
+	r.Add(result.Check{Name: TwiceCheck, Verdict: check.Inconclusive, Message: "the second run was stopped before its end"})
 	if stopped == nil {
 		return r
 	}

@@ -22,7 +22,7 @@ func upWithIndex(t *testing.T, security live.Security) live.Member {
 }
 
 func putSeed(t *testing.T, m live.Member, seed string) error {
-	return m.Propose(within(t), &cluster.PutSettings{SettingsChange: cluster.SettingsChange{Persistent: map[string]*string{"cluster.remote.far.seeds": &seed}}})
+	return m.Propose(within(t), &cluster.PutSettings{Persistent: map[string]*string{"cluster.remote.far.seeds": &seed}})
 }
 
 func TestClustersConnectOnlyWithMutualTrust(t *testing.T) {

@@ -46,7 +46,7 @@ func drawnRuns(times string) (runs []*result.Result) {
 
 func addCheck(r *result.Result, name string, verdict check.Verdict) {
 	message := fmt.Sprintf("%s in run %d", name, r.Seed)
-	r.Checks = append(r.Checks, result.Check{Result: check.Result{Name: name, Verdict: verdict, Message: message}})
+	r.Checks = append(r.Checks, result.Check{Name: name, Verdict: verdict, Message: message})
 	if verdict == check.Failed || verdict == check.Inconclusive {
 		r.Verdict = verdict
 	}
@@ -254,7 +254,7 @@ func TestInterruptIsNoFinding(t *testing.T) {
 			runs := drawnRuns("1s! 2s! " + strings.Repeat("9s ", 10) + row.lastRun)
 			stopped := runs[12]
 			stopped.Incomplete = true
-			stopped.Add(result.Check{Result: check.Result{Name: campaign.ProcessCheck, Verdict: check.Inconclusive, Symptom: row.symptom}})
+			stopped.Add(result.Check{Name: campaign.ProcessCheck, Verdict: check.Inconclusive, Symptom: row.symptom})
 			text := textOfRuns(t, runs, report.Options{})
 			require.Equal(t, row.headings, regexp.MustCompile(`\d+ of \d+ runs`).FindAllString(text, -1), text)
 			require.Contains(t, text, "--seed 12", "the stopped run is listed")

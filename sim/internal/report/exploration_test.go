@@ -122,7 +122,7 @@ func TestKnownBugIsNamedInTheRowOfItsSchedule(t *testing.T) {
 func TestTableOfOutcomesDropsItsDividerToFit(t *testing.T) {
 	r := &result.Result{File: "a.yaml", Verdict: check.Passed, Exploration: &result.Exploration{Schedules: 9, Complete: true}}
 	outcome := result.Outcome{Schedules: 9}
-	for _, name := range strings.Fields("a b c d e f g h i j k") {
+	for name := range strings.FieldsSeq("a b c d e f g h i j k") {
 		outcome.Observed = append(outcome.Observed, result.Value{Name: name, Value: 200})
 	}
 	r.Exploration.Outcomes = []result.Outcome{outcome}
@@ -133,7 +133,7 @@ func TestTableOfOutcomesDropsItsDividerToFit(t *testing.T) {
 func TestFailureShowsASearchThatMetNoLimit(t *testing.T) {
 	r := sampleExplorations()[0]
 	none := result.Met{Description: "no group"}
-	limited := result.Met{GroupLimit: result.GroupLimit{NodeLimit: 1}, Description: "g: 1 per node"}
+	limited := result.Met{NodeLimit: 1, Description: "g: 1 per node"}
 	r.Exploration.Searches = []result.ExploredSearch{{Name: "a", Met: []result.Met{limited, none}}}
 	require.NotContains(t, explorationReport(t, "text", r, report.Options{}), "no group")
 	r.Exploration.Searches = append(r.Exploration.Searches, result.ExploredSearch{Name: "b", Met: []result.Met{none}})

@@ -89,7 +89,7 @@ func (c *CampaignWarnings) resultWith(warnings []result.Warning) []*result.Resul
 	if others := len(r.Warnings) - 1; others > 0 {
 		message += fmt.Sprintf(" (and %d more)", others)
 	}
-	r.Add(result.Check{Result: check.Result{Name: warningsCheck, Verdict: check.Inconclusive, Message: message}})
+	r.Add(result.Check{Name: warningsCheck, Verdict: check.Inconclusive, Message: message})
 	return []*result.Result{r}
 }
 

@@ -24,14 +24,14 @@ func failedCluster(seed uint64) *result.Result {
 		Notes:    []result.Warning{{Message: "a remark"}},
 		StepRows: []result.StepRow{{At: new(1.0), Action: "search s1", Results: []string{"503"}, FirstFailure: true}},
 	}
-	r.Add(result.Check{Result: check.Result{
+	r.Add(result.Check{
 		Name: "permits_bounded", Verdict: check.ExpectedFailure, KnownBugs: check.ListOf("a leak"), Message: "known bug: a leak",
-	}})
+	})
 	for second := 5; second > 0; second-- {
-		r.Add(result.Check{Result: check.Result{
+		r.Add(result.Check{
 			Name: "expect x", Kind: check.Expect, Verdict: check.Failed, Message: fmt.Sprintf("unmet at %ds", second),
 			At: check.Time{Elapsed: time.Duration(second) * time.Second, Valid: true},
-		}})
+		})
 	}
 	return r
 }

@@ -112,7 +112,7 @@ func caseName(r *result.Result) string {
 
 func junitProblem(r *result.Result, o Options) *junit.Result {
 	var b strings.Builder
-	p := &printer{Writer: &b, Options: Options{Source: o.Source, Verbose: o.Verbose && r.Exploration != nil}}
+	p := &printer{Writer: &b, Source: o.Source, Verbose: o.Verbose && r.Exploration != nil}
 	p.result(r, true, true)
 	c := &junit.Result{Type: string(r.Verdict), Data: ciformat.XMLText(b.String())}
 	for _, found := range notableChecks(r) {

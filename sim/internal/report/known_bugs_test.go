@@ -53,7 +53,7 @@ func TestKnownBugIsWrappedInAPipeToo(t *testing.T) {
 func labelOfBug(t *testing.T, profile, why string) string {
 	t.Helper()
 	r := &result.Result{File: "a.yaml", Profile: profile, Verdict: check.Passed}
-	r.Add(result.Check{Result: check.Result{Name: "stats_match", Verdict: check.ExpectedFailure, KnownBugs: check.ListOf(why)}})
+	r.Add(result.Check{Name: "stats_match", Verdict: check.ExpectedFailure, KnownBugs: check.ListOf(why)})
 	var b strings.Builder
 	require.NoError(t, report.Write(&b, "text", []*result.Result{r}, report.Options{}))
 	_, below, _ := strings.Cut(b.String(), "\n  ")

@@ -99,7 +99,7 @@ func markdownComparison(w io.Writer, p *part) {
 
 func markdownDetails(w io.Writer, r *result.Result, source Source) {
 	var text strings.Builder
-	p := &printer{Writer: &text, Options: Options{Source: source}}
+	p := &printer{Writer: &text, Source: source}
 	p.result(r, true, true)
 	p.warnings(r)
 	p.notes(r)

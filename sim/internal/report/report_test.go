@@ -259,11 +259,11 @@ func sampleExplorations() []*result.Result {
 	failed := &result.Result{
 		About: "An update <in> a cluster", File: "scenarios/lag/stale.yaml", Profile: "submitted", Seed: 1, Verdict: check.Failed, WallSeconds: 1.5,
 		Checks: []result.Check{
-			{Result: check.Result{Name: "permits_bounded", Verdict: check.Passed}},
-			{Result: check.Result{Name: "permits_return", Verdict: check.Failed, Message: "node m1 still has a permit"}, Schedule: "update×2 first", Steps: []result.Step{
+			{Name: "permits_bounded", Verdict: check.Passed},
+			{Name: "permits_return", Verdict: check.Failed, Message: "node m1 still has a permit", Schedule: "update×2 first", Steps: []result.Step{
 				step(1, "first", "m1", "request.sent", "search"),
 			}},
-			{Result: check.Result{Name: "never put == 200", Verdict: check.Failed, Message: "forbidden outcome is possible: put == 200, with put 200, rate 0.5", Line: 2}, Schedule: "update m1>d1.raft×2"},
+			{Name: "never put == 200", Verdict: check.Failed, Message: "forbidden outcome is possible: put == 200, with put 200, rate 0.5", Line: 2, Schedule: "update m1>d1.raft×2"},
 		},
 		Repeat: "wlmsim explore scenarios/lag/stale.yaml --profile submitted",
 		Exploration: &result.Exploration{Schedules: 1200, Drawn: true, Outcomes: []result.Outcome{
@@ -283,7 +283,7 @@ func sampleExplorations() []*result.Result {
 	}
 	passed := *failed
 	passed.Profile, passed.Verdict, passed.Repeat = "reviewed", check.Passed, "wlmsim explore scenarios/lag/stale.yaml --profile reviewed"
-	passed.Checks = []result.Check{{Result: check.Result{Name: "permits_return", Verdict: check.ExpectedFailure, Message: "node m1 still has a permit"}, Schedule: "update"}}
+	passed.Checks = []result.Check{{Name: "permits_return", Verdict: check.ExpectedFailure, Message: "node m1 still has a permit", Schedule: "update"}}
 	passed.Exploration = &result.Exploration{Schedules: 1890, Complete: true, Outcomes: failed.Exploration.Outcomes[1:]}
 	return []*result.Result{failed, &passed}
 }

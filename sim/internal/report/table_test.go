@@ -156,7 +156,7 @@ func TestNotesAndWarningsFitTheTerminal(t *testing.T) {
 func compared(limit int, seed uint64, found string, verdict check.Verdict) *result.Result {
 	r := &result.Result{File: "a.yaml", Seed: seed, Compared: []string{fmt.Sprint("groups.g.node_limit=", limit)}}
 	name := "expect load.app.during(down).latency.p95 < 1s"
-	r.Add(result.Check{Result: check.Result{Name: name, Line: 1, Verdict: verdict, Found: found}})
+	r.Add(result.Check{Name: name, Line: 1, Verdict: verdict, Found: found})
 	return r
 }
 

@@ -25,7 +25,7 @@ generated: true
 cluster: {managers: 1, data: 1, coordinators: 1, workers: 1, failure_detection: opensearch}
 steps: [`+c.steps+`, {at: 2s, link: [d1, rest], loss: 1, for: 50s}]`)
 			holds(t, r)
-			require.Contains(t, r.Checks, result.Check{Result: check.Result{Name: "idle gauges", Verdict: check.Passed}})
+			require.Contains(t, r.Checks, result.Check{Name: "idle gauges", Verdict: check.Passed})
 		})
 	}
 }

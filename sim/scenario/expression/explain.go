@@ -209,9 +209,9 @@ func addTypes(t reflect.Type, byName map[string]reflect.Type) {
 		byName[t.String()] = t.Elem()
 	case reflect.Struct:
 		byName[t.String()] = t
-		for i := range t.NumField() {
-			if t.Field(i).IsExported() {
-				addTypes(t.Field(i).Type, byName)
+		for field := range t.Fields() {
+			if field.IsExported() {
+				addTypes(field.Type, byName)
 			}
 		}
 	}

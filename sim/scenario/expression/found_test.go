@@ -13,7 +13,7 @@ import (
 func TestTheValuesOfAnExpectation(t *testing.T) {
 	f, err := scenario.Parse("x.yaml", []byte("steps:\n  - {at: 1s, search: one}\n"))
 	require.NoError(t, err)
-	vars := expression.AnswerVars(expression.SearchAnswer{Answer: scenario.Answer{Status: 429, Took: 1234567 * time.Microsecond}})
+	vars := expression.AnswerVars(expression.SearchAnswer{Status: 429, Took: 1234567 * time.Microsecond})
 	for text, want := range map[scenario.Expression]string{
 		"status == 200":                  "429",
 		"took < 1s":                      "1.235s",

@@ -184,10 +184,11 @@ func (n *Names) compileText(text string, wantBool bool) (*Program, int, error) {
 		declared:    map[string]*ast.VariableDeclaratorNode{},
 	}
 	in := &inspector{
-		resolver:   r,
-		inspection: inspection{fields: map[string]bool{}, successReads: map[string]int{}},
-		guards:     guards{},
-		operands:   map[ast.Node]operand{},
+		resolver:     r,
+		fields:       map[string]bool{},
+		successReads: map[string]int{},
+		guards:       guards{},
+		operands:     map[ast.Node]operand{},
 	}
 
 	vars := n.mentioned(text)

@@ -45,7 +45,7 @@ func world() expression.Env {
 				Answer: scenario.Answer{Status: 429, Error: expression.Failure{Type: "rejected_execution_exception", Reason: "why"}, Node: "d1", Took: 3 * time.Millisecond},
 				Permit: true, TimedOut: true, Shards: expression.ShardsSummary{Total: 3, Successful: 2, Failed: 1, FailedNodes: []string{"d2"}},
 			},
-			"several": expression.MultiAnswer{Answer: scenario.Answer{Status: 200}, Items: []expression.ItemAnswer{{Answer: scenario.Answer{Status: 200}}, {Answer: scenario.Answer{Status: 429}}}},
+			"several": expression.MultiAnswer{Answer: scenario.Answer{Status: 200}, Items: []expression.ItemAnswer{{Status: 200}, {Status: 429}}},
 			"counted": expression.StatsAnswer{Answer: scenario.Answer{Status: 200}, Stats: scenario.Stats{TotalThrottled: 7}},
 			"listed":  expression.GroupsAnswer{Answer: scenario.Answer{Status: 200}, Groups: []string{"analytics"}},
 			"put":     scenario.Answer{Status: 503},
@@ -188,8 +188,8 @@ func TestAMissingValueIsAnError(t *testing.T) {
 func TestExpectationsBesideARequest(t *testing.T) {
 	f := parse(t, base+"steps:\n  - {at: 1s, search: a, expect: 429}\n  - {at: 2s, get_stats: analytics, expect: [200, total_throttled == 1, took < 1s]}\n")
 	answers := []any{
-		expression.SearchAnswer{Answer: scenario.Answer{Status: 200}},
-		expression.StatsAnswer{Answer: scenario.Answer{Status: 200}, Stats: scenario.Stats{TotalThrottled: 1}},
+		expression.SearchAnswer{Status: 200},
+		expression.StatsAnswer{Status: 200, TotalThrottled: 1},
 	}
 	var got []bool
 	for i, s := range f.Steps {

@@ -67,7 +67,7 @@ steps:
   - {at: 1s, search: again, every: 1s, times: 3}
 `
 	search := func(status int, took time.Duration, e expression.Failure) expression.SearchAnswer {
-		return expression.SearchAnswer{Answer: scenario.Answer{Status: status, Took: took, Node: "m1", Error: e}}
+		return expression.SearchAnswer{Status: status, Took: took, Node: "m1", Error: e}
 	}
 	env := expression.Env{
 		Answers: map[string]any{

@@ -200,7 +200,7 @@ func nameFaults(t *trial) {
 func TestEveryFlagIsAnOptionOrExempt(t *testing.T) {
 	listed := regexp.MustCompile(`(?m)^ {2}(?:-\w, | {4})(--[a-z-]+)`)
 	unused := exemptions()
-	for _, command := range strings.Fields(allCommands) {
+	for command := range strings.FieldsSeq(allCommands) {
 		_, help, _ := strings.Cut(string(output(t, wlmsim(t, "", command, "--help"))), "\nFlags:\n")
 		matches := listed.FindAllStringSubmatch(help, -1)
 		require.NotEmpty(t, matches)

@@ -94,8 +94,7 @@ func drawAnswer(t *rapid.T, c cluster.Command, exists, missing error) error {
 		no = exists
 	}
 	err := rapid.SampledFrom([]error{nil, nil, no, errGone}).Draw(t, "answer")
-	var refused *cluster.Error
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*cluster.Error](err); ok {
 		return refused
 	}
 	return nil

@@ -28,7 +28,7 @@ func twelveSeeds(file string, served int, last ...check.Verdict) (all []*result.
 func withLastChecks(results []*result.Result, verdicts ...check.Verdict) []*result.Result {
 	last := results[len(results)-1]
 	for _, verdict := range verdicts {
-		last.Checks = append(last.Checks, result.Check{Result: check.Result{Name: "x", Verdict: verdict}})
+		last.Checks = append(last.Checks, result.Check{Name: "x", Verdict: verdict})
 	}
 	return results
 }

@@ -119,12 +119,14 @@ func usersOf(bursts []*burst) (users map[string][]string, ok bool) {
 
 func (d *draft) addBurst(b *burst, id string, at time.Duration) {
 	r := b.request
-	step := scenario.Step{At: scenario.Duration(at)}
-	step.Expect = expectedResponse(b.event)
-	step.Search = &scenario.Search{
-		Named: scenario.Named{ID: id, Via: b.node},
-		User:  r.user, Group: b.group, Index: b.index,
-		Takes: d.takesOf(b), Timeout: scenario.Duration(r.timeout), AllowPartial: r.partial(),
+	step := scenario.Step{
+		At:     scenario.Duration(at),
+		Expect: expectedResponse(b.event),
+		Search: &scenario.Search{
+			ID: id, Via: b.node,
+			User: r.user, Group: b.group, Index: b.index,
+			Takes: d.takesOf(b), Timeout: scenario.Duration(r.timeout), AllowPartial: r.partial(),
+		},
 	}
 	if r.withoutHits {
 		step.Search.Size = new(0)
@@ -135,8 +137,10 @@ func (d *draft) addBurst(b *burst, id string, at time.Duration) {
 	d.file.Steps = append(d.file.Steps, step)
 
 	if b.response.Disconnected {
-		end := scenario.Step{At: step.At + max(d.rounded(b.replayTimeout()), scenario.Duration(replayLatency))}
-		end.End = &scenario.End{Of: id}
+		end := scenario.Step{
+			At:  step.At + max(d.rounded(b.replayTimeout()), scenario.Duration(replayLatency)),
+			End: &scenario.End{Of: id},
+		}
 		d.file.Steps = append(d.file.Steps, end)
 	}
 }

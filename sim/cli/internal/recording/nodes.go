@@ -27,8 +27,8 @@ func nodesOf(o live.Options) (scenario.Cluster, error) {
 		Processors:       o.Node.Processors,
 		Workers:          o.Node.Workers,
 		Queue:            o.Node.Queue,
+		Latency:          &scenario.Range{Min: scenario.Duration(replayLatency), Max: scenario.Duration(replayLatency)},
 	}
-	c.Latency = &scenario.Range{Min: scenario.Duration(replayLatency), Max: scenario.Duration(replayLatency)}
 
 	// Places, if set, lists each node with its roles, and overrides the numbers of nodes.
 	if o.Places == nil {

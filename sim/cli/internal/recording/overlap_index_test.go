@@ -12,8 +12,8 @@ import (
 func TestSlowLinkIsSubtractedAfterAShorterFaultHasEnded(t *testing.T) {
 	latency := &scenario.Range{Min: scenario.Duration(5 * ms), Max: scenario.Duration(5 * ms)}
 	slowLink := func(from, to time.Duration) event {
-		link := &scenario.Link{Network: scenario.Network{Latency: latency}}
-		return event{fault: &fault{Action: scenario.Action{Link: link}}, from: from, to: to, ended: true}
+		link := &scenario.Link{Latency: latency}
+		return event{fault: &fault{Link: link}, from: from, to: to, ended: true}
 	}
 	index := newOverlapIndex([]event{
 		paused("m2", "m1", 0, 500*ms),

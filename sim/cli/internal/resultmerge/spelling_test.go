@@ -7,7 +7,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/sim/check"
-	"github.com/wlmsim/wlmsim/sim/internal/report"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -20,7 +19,7 @@ func TestRunIsIdentifiedWhicheverSystemAndReleaseStoredIt(t *testing.T) {
 	}
 	ran := func(file, command string, verdict check.Verdict) File {
 		r := &result.Result{File: file, Repeat: command, Seed: 1, Profile: "3.10", Verdict: verdict}
-		return File{Document: report.Document{Results: []*result.Result{r}}}
+		return File{Results: []*result.Result{r}}
 	}
 	for _, a := range stored {
 		for _, b := range stored {
@@ -39,7 +38,7 @@ func TestRunIsIdentifiedWhicheverSystemAndReleaseStoredIt(t *testing.T) {
 
 				name := b.file + " 3.10"
 				for _, commands := range []map[string][]string{{name: {b.command}}, nil} {
-					planned := File{Document: report.Document{NotRun: []string{name}, NotRunRepeat: commands}}
+					planned := File{NotRun: []string{name}, NotRunRepeat: commands}
 					merged, err = Merge([]File{planned, passed}, io.Discard)
 					require.NoError(t, err)
 					require.Empty(t, merged.NotRun, "a retry")

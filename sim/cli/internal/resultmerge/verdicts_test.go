@@ -43,7 +43,7 @@ func generateRuns(t *rapid.T, file string) (runs []*result.Result) {
 		}
 		r.Add(result.Check{Result: c})
 		if oneIn(8, "fails") {
-			r.Add(result.Check{Result: check.Result{Name: "settles", Verdict: check.Failed}})
+			r.Add(result.Check{Name: "settles", Verdict: check.Failed})
 		}
 		runs = append(runs, r)
 	}

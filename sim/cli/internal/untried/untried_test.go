@@ -34,7 +34,7 @@ func run(seed uint64, left ...result.Untried) *result.Result {
 // withExpectation adds a check of the same expression for each verdict, on consecutive lines.
 func withExpectation(r *result.Result, verdicts ...check.Verdict) *result.Result {
 	for i, v := range verdicts {
-		r.Add(result.Check{Result: check.Result{Name: expectation.Name, Line: expectation.Line + i, Verdict: v}})
+		r.Add(result.Check{Name: expectation.Name, Line: expectation.Line + i, Verdict: v})
 	}
 	return r
 }

@@ -75,7 +75,7 @@ func loadStarts(r *result.Result) (marks []mark) {
 		} else if n > maxStartNames {
 			description = english.CountWithCommas(n, "load") + " start"
 		}
-		marks = append(marks, mark{Change: result.Change{From: at, To: at, Description: description}})
+		marks = append(marks, mark{From: at, To: at, Description: description})
 	}
 	return marks
 }

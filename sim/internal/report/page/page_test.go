@@ -162,8 +162,8 @@ func TestAPageStaysSmall(t *testing.T) {
 func TestPageCountsNoResultThatWasOnlyStopped(t *testing.T) {
 	interrupted, earlyEnd := newResult("a", check.Inconclusive), newResult("campaign", check.Inconclusive)
 	interrupted.Incomplete = true
-	interrupted.Add(result.Check{Result: check.Result{Name: "process", Verdict: check.Inconclusive, Symptom: "interrupted"}})
-	earlyEnd.Add(result.Check{Result: check.Result{Name: "finished", Verdict: check.Inconclusive}})
+	interrupted.Add(result.Check{Name: "process", Verdict: check.Inconclusive, Symptom: "interrupted"})
+	earlyEnd.Add(result.Check{Name: "finished", Verdict: check.Inconclusive})
 	text := renderPage(t, []*result.Result{newResult("a", check.Passed), newResult("a", check.Failed), interrupted, earlyEnd}, nil)
 	for _, field := range []string{`"not_passed":1,`, `"title":"1 of 2 did not pass; the campaign was stopped"`, `"only_stopped":[3,4]`, `"entries":null`} {
 		require.Contains(t, text, field)

@@ -57,11 +57,12 @@ func plainAnswer(s *result.Sizing) string {
 	for _, sentence := range s.Answer {
 		lines = append(lines, html.EscapeString(sentence))
 	}
-	text := strings.Join(lines, "<br>")
+	var text strings.Builder
+	text.WriteString(strings.Join(lines, "<br>"))
 	for _, r := range s.Requests {
-		text += "<pre>" + html.EscapeString(fmt.Sprintf("# %s\n%s %s\n%s", r.When, r.Method, r.Path, r.Body)) + "</pre>"
+		text.WriteString("<pre>" + html.EscapeString(fmt.Sprintf("# %s\n%s %s\n%s", r.When, r.Method, r.Path, r.Body)) + "</pre>")
 	}
-	return text
+	return text.String()
 }
 
 // plainOrder returns the results to list, the worst first. Within a verdict, the first result of each file and setting

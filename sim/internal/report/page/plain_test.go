@@ -28,7 +28,7 @@ func TestPlainVerdictsListTheWorstFirstAndCountAll(t *testing.T) {
 		results = append(results, &result.Result{File: "a.yaml", Profile: "3.10", Seed: seed, Verdict: check.Passed, Summary: "fine"})
 	}
 	results[57].Warnings = []result.Warning{{Message: "odd"}}
-	results[56].Checks = []result.Check{{Result: check.Result{Name: "a == 200", Verdict: check.ExpectedFailure}}}
+	results[56].Checks = []result.Check{{Name: "a == 200", Verdict: check.ExpectedFailure}}
 	results[58].Verdict, results[58].Summary = check.Inconclusive, strings.Repeat("é", 600)
 	results[59].Verdict, results[59].File, results[59].Summary = check.Failed, "<i>.yaml", "a < b"
 	results[59].Compared = []string{"limit=<2>"}

@@ -41,7 +41,7 @@ func (d *Draft) flows(rates map[string]float64, tagger *scenario.Tagger) (flows 
 	}
 
 	for _, expression := range slices.Sorted(maps.Keys(rates)) {
-		plain := flow{Load: scenario.Load{Index: expression, Group: assumed[expression]}, rate: rates[expression]}
+		plain := flow{Index: expression, Group: assumed[expression], rate: rates[expression]}
 		plain.target = cmp.Or(plain.Group, tagger.Group("user-1", nil, expression))
 		flows = append(flows, plain)
 		for i, g := range d.cluster.Groups {
@@ -82,7 +82,7 @@ func (d *Draft) flowsInto(g *scenario.Group, plain flow, tagger *scenario.Tagger
 	try := func(list *[]flow, user string, roles ...string) {
 		if tagger.Group(user, roles, plain.Index) == g.Name {
 			*list = append(*list, flow{
-				Load:   scenario.Load{Index: plain.Index, User: user},
+				Index: plain.Index, User: user,
 				roles:  roles,
 				target: g.Name,
 				rate:   plain.rate,

@@ -107,7 +107,7 @@ func TestLateFailureKeepsThePolls(t *testing.T) {
 				var requests *importer.Requests
 				synctest.Test(t, func(t *testing.T) {
 					var err error
-					b := &busyNode{fake: fake{start: time.Now(), indices: []string{"logs"}}}
+					b := &busyNode{start: time.Now(), indices: []string{"logs"}}
 					login := failingFrom(b, prefix, sampled-time.Second, failure)
 					seen, requests, err = importer.Poll(t.Context(), login, sampled, func(time.Duration, int) {}, func(string) {})
 					require.NoError(t, err)

@@ -353,7 +353,7 @@ func TestRewrittenExpressionMatchesNoFurtherRule(t *testing.T) {
 }
 
 func TestScreenHasWhatChangesTheNextStep(t *testing.T) {
-	b := &busyNode{fake: fake{responses: object{"/_cluster/settings": object{"persistent": object{"wlm.workload_group.mode": "off\nload: {}\u2028x"}}}}}
+	b := &busyNode{responses: object{"/_cluster/settings": object{"persistent": object{"wlm.workload_group.mode": "off\nload: {}\u2028x"}}}}
 	_, err := b.poll(t, time.Second)
 	require.NoError(t, err)
 	require.Regexp(t, `^measured  \d+ searches in .*\nmeasured  the polls saw 100% of the imported searches\nassumed   you want a per-user limit\. No workload groups .*: logs\nwarning   polling stopped .*\n$`, b.printed)

@@ -29,13 +29,14 @@ func pseudonymizer(kind string, patterns []string, token func(string) string) fu
 	cache := map[string]string{}
 	return func(name string) string {
 		if name != "" && cache[name] == "" {
-			pseudonym := kind
+			var pseudonym strings.Builder
+			pseudonym.WriteString(kind)
 			for _, prefix := range prefixes {
 				if prefix != name && strings.HasPrefix(name, prefix) {
-					pseudonym += "-" + token(prefix)
+					pseudonym.WriteString("-" + token(prefix))
 				}
 			}
-			cache[name] = pseudonym + "-" + token(name)
+			cache[name] = pseudonym.String() + "-" + token(name)
 		}
 		return cache[name]
 	}

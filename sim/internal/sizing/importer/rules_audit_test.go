@@ -16,7 +16,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/internal/rollingindex"
-	"github.com/wlmsim/wlmsim/internal/searchlog"
 	"github.com/wlmsim/wlmsim/sim/internal/sizing/importer"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/sim/simtest"
@@ -306,7 +305,7 @@ func TestMadeUpRulesAreNotMisapplied(t *testing.T) {
 	for i := range 60 {
 		add(fmt.Sprintf("logs-%c%c-1", 'm'+i/26, 'a'+i%26))
 	}
-	r, err := importer.ReadLogs([]string{writeFile(t, log)}, importer.LogOptions{Options: searchlog.Options{TimeIs: "start"}})
+	r, err := importer.ReadLogs([]string{writeFile(t, log)}, importer.LogOptions{TimeIs: "start"})
 	require.NoError(t, err)
 	f := imported(t, r, nil)
 	require.Len(t, f.Rules, 50)

@@ -184,14 +184,14 @@ func TestChosenLoggerWithoutASearchIsAnError(t *testing.T) {
 		{records(2, `"logger":"search","took":9`) + records(1, `"logger":"db","took":9`), `The log has "search" (2 records), "db" (1 record).`},
 		{records(2, `"name":"search","took":9`), "The log names no loggers."},
 	} {
-		o := importer.LogOptions{Options: searchlog.Options{Loggers: []string{"serch", "search"}}}
+		o := importer.LogOptions{Loggers: []string{"serch", "search"}}
 		_, err := importer.ReadLogs([]string{writeFile(t, row.log)}, o)
 		require.ErrorContains(t, err, `--logger "serch": no record of this logger looks like a search. `+row.want)
 	}
 }
 
 func TestEmptyLogIsNotBlamedOnTheChosenLogger(t *testing.T) {
-	o := importer.LogOptions{Options: searchlog.Options{Loggers: []string{"search"}}}
+	o := importer.LogOptions{Loggers: []string{"search"}}
 	_, err := importer.ReadLogs([]string{writeFile(t, "time,logger,took\n")}, o)
 	require.ErrorContains(t, err, "has no searches")
 }

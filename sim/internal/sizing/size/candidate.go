@@ -82,7 +82,7 @@ func (q *Question) listCandidates() (err error) {
 		}
 	}
 
-	unlimited := candidate{Line: result.Line{Free: true}}
+	unlimited := candidate{Free: true}
 	for _, a := range q.axes {
 		value := ""
 		if a.isLimit {

@@ -149,7 +149,7 @@ func (s *limitSearch) decidingVariants() []variant {
 		all = append(all, variant{sample: s.sample})
 	}
 	if s.sample.period != nil && !s.q.countDecidesGoals() {
-		all = append(all, variant{sample: sample{runs: 1, long: true}, down: down})
+		all = append(all, variant{runs: 1, long: true, down: down})
 	}
 	for _, r := range s.retests {
 		if r.assumptions != nil && r.choice.Meets {

@@ -111,7 +111,7 @@ func (r traffic) chargeable(g *scenario.Group) (count int, needs string) {
 
 // trafficTo counts the searches that the named load sends to a group. If load is "", it counts those of all loads.
 func (c *inFlightCount) trafficTo(group, load string) traffic {
-	return c.trafficOf(&subject{origin: origin{load: load}}, group)
+	return c.trafficOf(&subject{load: load}, group)
 }
 
 // trafficOf counts the searches that reach a group, including only those that the filter s selects.

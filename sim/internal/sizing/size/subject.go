@@ -35,13 +35,13 @@ func (s subject) describeSearches() string {
 }
 
 func groupSubject(name string) subject {
-	return subject{origin: origin{group: name}, name: name, description: fmt.Sprintf("group %q", name)}
+	return subject{group: name, name: name, description: fmt.Sprintf("group %q", name)}
 }
 
 // loadSubject selects the searches of the named load. A recording may keep the searches of users who were never
 // throttled in a second load (see [sparedLoads]). If spared names that load, its searches are selected too.
 func loadSubject(name, spared string) subject {
-	s := subject{origin: origin{load: name}, spared: spared, name: name, description: fmt.Sprintf("load %q", name)}
+	s := subject{load: name, spared: spared, name: name, description: fmt.Sprintf("load %q", name)}
 	if spared != "" {
 		s.name += "+" + spared
 		s.description += fmt.Sprintf(" (with %q)", spared)

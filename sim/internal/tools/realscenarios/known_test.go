@@ -22,9 +22,9 @@ func TestOnlyListedChecksMayDisagree(t *testing.T) {
 	known := knownDifferences{"a.yaml": {Cause: "Discovery is not simulated.", Checks: []string{"listed"}}}
 	resultOf := func(verdict check.Verdict, names ...string) *result.Result {
 		r := &result.Result{File: "a.yaml"}
-		r.Add(result.Check{Result: check.Result{Name: "fine", Verdict: check.Passed}})
+		r.Add(result.Check{Name: "fine", Verdict: check.Passed})
 		for _, name := range names {
-			r.Add(result.Check{Result: check.Result{Name: name, Verdict: verdict}})
+			r.Add(result.Check{Name: name, Verdict: verdict})
 		}
 		return r
 	}

@@ -101,7 +101,7 @@ func (t *Tracker) compareLocked(n *progress, group string) {
 		delete(n.outdated, group)
 	}
 	if own != newest && n.outdated[group] == nil {
-		n.outdated[group] = &outdatedLimit{span: span{from: time.Now()}, node: n.name, group: group, old: own}
+		n.outdated[group] = &outdatedLimit{from: time.Now(), node: n.name, group: group, old: own}
 	}
 }
 

@@ -37,7 +37,7 @@ func (d *driver) command(verb, arg string) cluster.Command {
 		return &cluster.CreateIndex{Name: fmt.Sprint("logs", d.latest.Version()), Shards: 1}
 	case "enable", "disable":
 		mode := map[string]*string{cluster.SettingMode: new(verb + "d")}
-		return &cluster.PutSettings{SettingsChange: cluster.SettingsChange{Persistent: mode}}
+		return &cluster.PutSettings{Persistent: mode}
 	}
 	return nil
 }

@@ -340,8 +340,7 @@ func (t *Tracker) count(search searchID, e *probe.Event) *inspection {
 	}
 
 	request, asked := attempt.takeDenied(search)
-	key := tallyKey{segment: attempt.Segment}
-	key.topic = topic{group: e.Group, by: cluster.Attribute(e.Detail), reply: request.reply}
+	key := tallyKey{segment: attempt.Segment, group: e.Group, by: cluster.Attribute(e.Detail), reply: request.reply}
 	if t.config.MaySwallow {
 		key.coordinator = e.Node
 	}

@@ -84,7 +84,7 @@ func TestMany429sAreCountedExactlyAndInspectedRarely(t *testing.T) {
 		require.Empty(t, f.buckets)
 		require.Empty(t, f.attempts)
 		require.Len(t, f.tallies, 1)
-		require.Len(t, f.tallies[tallyKey{topic: topic{group: "shop", by: cluster.ByUsername, nodeLimit: 1}}].principals, maxPrincipals)
+		require.Len(t, f.tallies[tallyKey{group: "shop", by: cluster.ByUsername, nodeLimit: 1}].principals, maxPrincipals)
 	})
 }
 

@@ -144,7 +144,7 @@ func (l *Log) Impossible(a *scenario.Action, why error) {
 	l.update(func() {
 		s := l.byAction[a]
 		s.inFlight--
-		s.tallies.add(repetition{resultKey: resultKey{status: notStarted}, at: l.nowLocked().at, detail: why.Error()})
+		s.tallies.add(repetition{status: notStarted, at: l.nowLocked().at, detail: why.Error()})
 	})
 }
 
@@ -157,7 +157,7 @@ func (l *Log) Transferred(a *scenario.Action, began time.Duration, failure strin
 	l.update(func() {
 		if s := l.byAction[a]; s != nil {
 			s.inFlight--
-			s.tallies.add(repetition{resultKey: resultKey{status: status}, at: began})
+			s.tallies.add(repetition{status: status, at: began})
 		}
 	})
 }

@@ -80,7 +80,7 @@ type row struct {
 }
 
 func rowAt(m moment, action string) row {
-	return row{StepRow: result.StepRow{At: new(m.at.Seconds()), Action: action}, moment: m}
+	return row{At: new(m.at.Seconds()), Action: action, moment: m}
 }
 
 // Rows returns the rows of the steps and lags, in the order in which they began.

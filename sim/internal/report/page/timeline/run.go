@@ -212,7 +212,7 @@ func (b *runBuilder) beginsRow(i int, before *RunRow) bool {
 
 func (b *runBuilder) newRow(i int, by actor) *RunRow {
 	e := b.events.Event(i)
-	row := &RunRow{Row: Row{Number: e.Seq, Name: e.Node}, At: e.At, Client: by.client, Node: by.node, first: i, node: e.Node}
+	row := &RunRow{Number: e.Seq, Name: e.Node, At: e.At, Client: by.client, Node: by.node, first: i, node: e.Node}
 	if c := b.clients.of[i]; c != nil {
 		if by.node == "" {
 			row.Name, row.node = c.label(), c.Node

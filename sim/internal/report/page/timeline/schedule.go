@@ -106,7 +106,7 @@ func (s *scheduleBuilder) rows() []*ScheduleRow {
 		nested := narration.NestedSearchOf(step)
 		continues := sameMove && (row.nested == nested || step.Kind == result.Preempted)
 		if !continues && (isMessage || wordsOf(step) != "") {
-			row = &ScheduleRow{Row: Row{Number: uint64(step.Number)}, thread: threadOf(step), nested: nested, Lane: s.lanes.of(step), first: i}
+			row = &ScheduleRow{Number: uint64(step.Number), thread: threadOf(step), nested: nested, Lane: s.lanes.of(step), first: i}
 			rows = append(rows, row)
 		}
 		if row != nil {
