@@ -15,14 +15,13 @@ import (
 
 // gated wraps a node's gossip network, so that a fault can hold back incoming messages by closing
 // the node's gate. If the run can have no such fault, it returns n unchanged.
-func (m *member) gated(n gossip.Network) gossip.Network {
-	if !m.w.mayStarveGossip {
+func (inc *incarnation) gated(n gossip.Network) gossip.Network {
+	if !inc.m.w.mayStarveGossip {
 		return n
 	}
-	g, dial := &m.gate, n.Dial
-	listener := &gatedListener{Listener: n.Listener, gate: g, done: make(chan struct{})}
-	n.Listener = listener
-	n.Kept = &gatedKept{KeptConnections: n.Kept, gate: g, done: listener.done}
+	g, dial := &inc.m.gate, n.Dial
+	n.Listener = &gatedListener{Listener: n.Listener, gate: g, done: make(chan struct{})}
+	n.Kept = &gatedKept{KeptConnections: n.Kept, gate: g, paused: &inc.paused, ended: inc.ended}
 	n.Packets = &gatedPackets{PacketConn: n.Packets, gate: g, done: make(chan struct{})}
 	n.Dial = func(ctx context.Context, address string) (net.Conn, error) {
 		c, err := dial(ctx, address)
@@ -39,8 +38,9 @@ func (m *member) gated(n gossip.Network) gossip.Network {
 // So it keeps the packets, as a socket's buffer would.
 type gatedKept struct {
 	gossip.KeptConnections
-	gate *faultgate.Gate
-	done <-chan struct{} // done is closed with the node's listener.
+	gate   *faultgate.Gate
+	paused *faultgate.Gate // A pause that began after a packet's arrival holds it back too.
+	ended  <-chan struct{} // The end of the node's process loses the backlog.
 
 	mu sync.Mutex
 	// backlog has the packets that are not delivered yet, oldest first. While it has any, one
@@ -69,12 +69,13 @@ func (k *gatedKept) Receive(deliver func(packet []byte)) {
 }
 
 // drain delivers the backlog, which begins with the given packet, whenever the gate is open. It
-// returns once the backlog is empty, or the node has stopped listening.
+// returns once the backlog is empty, or the node's process has ended.
 func (k *gatedKept) drain(packet []byte, deliver func(packet []byte)) {
 	for packet != nil {
-		k.gate.Pass(k.done)
+		k.gate.Pass(k.ended)
+		k.paused.Pass(k.ended)
 		select {
-		case <-k.done:
+		case <-k.ended:
 			return
 		default:
 		}

@@ -95,6 +95,33 @@ steps:
   - {at: 4s, end: each}
   - {at: 5s, search: after, via: d1, expect: took < 100ms}
 `,
+		"a delay of gossip keeps the order of a grant and its release": `
+cluster: {managers: 1, data: 1, coordinators: 1, indices: {logs: {takes: 10ms}}}
+groups: {g: {shared_limit: 1}}
+steps:
+  - {at: 1s, search: first, group: g, via: c1, takes: 1s, expect: 200}
+  - {at: 3s, delay: gossip, node: d1, for: 2s}
+  - {at: 3100ms, search: unanswered, group: g, via: c1, expect: 429}
+  - {at: 4s, expect: permits.d1.g.shared == 0}
+  - {at: 6s, search: last, group: g, via: c1, expect: 200}
+`,
+		"a delay of gossip that ends in a pause": `
+cluster: {managers: 1, data: 1, coordinators: 1}
+steps:
+  - {at: 1s, search: first, via: c1, expect: 200}
+  - {at: 3s, delay: gossip, node: c1, for: 2s}
+  - {at: 3100ms, search: held, via: c1, expect: [200, took > 4s]}
+  - {at: 4s, pause: c1, for: 4s}
+`,
+		"a crash loses the delayed gossip": `
+cluster: {managers: 1, data: 1, coordinators: 1}
+steps:
+  - {at: 1s, search: first, via: c1, expect: 200}
+  - {at: 3s, delay: gossip, node: d1, for: 1s}
+  - {at: 3100ms, search: lost, via: c1, expect: 500}
+  - {at: 3500ms, crash: d1, for: 5s}
+  - {at: 20s, search: last, via: c1, expect: 200}
+`,
 		"delays of a disk and of gossip": `
 steps:
   - {at: 1s, delay: disk, node: leader, by: 1s, id: slow}

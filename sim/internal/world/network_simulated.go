@@ -68,7 +68,7 @@ func (n simulatedNetwork) connect(c *node.Config, inc *incarnation) error {
 	c.Raft = node.RaftNetwork{Address: m.raftAddress(), Listener: raft, Dial: m.host.Dial}
 	c.Gossip = node.GossipNetwork{Address: n.gossipAddress(m), RoundTrip: m.host.MaxRoundTrip}
 	kept := m.host.KeptConnections(m.port(GossipPort))
-	c.Gossip.Network = m.gated(gossip.Network{
+	c.Gossip.Network = inc.gated(gossip.Network{
 		Listener:   streams,
 		Packets:    packets,
 		Dial:       m.host.DialPooled,

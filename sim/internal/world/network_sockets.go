@@ -117,7 +117,7 @@ func (n *socketNetwork) connect(c *node.Config, inc *incarnation) (err error) {
 	if e.Addresses, err = live.Attach(c, e.host, e.Addresses); err != nil {
 		return fmt.Errorf("sockets of %s: %w", inc.m.name, err)
 	}
-	c.Gossip.Network = inc.m.gated(c.Gossip.Network)
+	c.Gossip.Network = inc.gated(c.Gossip.Network)
 	n.clients.serve(inc, c.HTTP.Listener)
 	c.HTTP.Listener = nil
 	n.change(func() { n.endpoints = append(n.endpoints, e) })
