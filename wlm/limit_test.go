@@ -1,7 +1,6 @@
 package wlm_test
 
 import (
-	"context"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -33,6 +32,7 @@ func TestLimitOfSaysWhichLimitAppliesOrWhyNoneDoes(t *testing.T) {
 		{"only a shared limit without an owner", limited(0, 2), noOwner, wlm.Limit{}, wlm.ErrNoOwner},
 		{"off", limited(1, 2), wlm.Conditions{Off: true}, wlm.Limit{}, wlm.ErrOff},
 		{"no throttling", new(unlimitedGroup("g")), wlm.Conditions{}, wlm.Limit{}, wlm.ErrNoLimit},
+		{"the default group", new(group(cluster.DefaultGroupID, cluster.ByRole, 1)), wlm.Conditions{}, wlm.Limit{}, wlm.ErrNoLimit},
 		{"an unknown group", nil, wlm.Conditions{}, wlm.Limit{}, wlm.ErrNoLimit},
 	} {
 		t.Run(row.name, func(t *testing.T) {
@@ -46,10 +46,4 @@ func TestLimitOfSaysWhichLimitAppliesOrWhyNoneDoes(t *testing.T) {
 	_, err := reviewed.LimitOf(limited(1, 2), wlm.Conditions{})
 	require.ErrorAs(t, err, new(wlm.InvalidGroupError))
 	require.ErrorContains(t, err, "Unknown throttle setting")
-}
-
-func TestGroupWithTheDefaultGroupsIDIsNotThrottled(t *testing.T) {
-	state := stateWith(t, group(cluster.DefaultGroupID, cluster.ByGroup, 1))
-	got, _ := admit(t, newThrottle(t, wlm.Config{}, state), context.Background(), state, cluster.DefaultGroupID)
-	require.Equal(t, "no permit", got)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/node"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/wlm"
 )
 
 // silentAfter decides when a node that no fault affects is called unresponsive: a message must have been in
@@ -62,12 +63,12 @@ func (v *waitView) NodeLimit(name, groupID string, by cluster.Attribute) int {
 	if n == nil || v.stateOf(name) != "" || !n.CaughtUp() {
 		return 0
 	}
-	group := n.State().Group(groupID)
-	if group == nil || group.Throttling == nil || group.Throttling.Dimension() != by {
+	state := n.State()
+	limit, err := v.w.switches.LimitOf(state.Group(groupID), wlm.ConditionsIn(state))
+	if err != nil || limit.By != by {
 		return 0
 	}
-	limit, _ := group.Throttling.Limits()
-	return limit
+	return limit.NodeLimit
 }
 
 // Waits implements [holders.Cluster].

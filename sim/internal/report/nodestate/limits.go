@@ -13,8 +13,7 @@ import (
 // The events alone do not show them, because a search to which no limit applies requests no permit.
 type RecordedLimits func(group string, version uint64) (limit result.GroupLimit, known bool)
 
-// LimitsOfRun returns the limits that a run has recorded. It returns nil if the result has none, as when an early
-// release of wlmsim has stored it.
+// LimitsOfRun returns the limits that a run has recorded. It returns nil if the result has none.
 func LimitsOfRun(r *result.Result) RecordedLimits {
 	if r.Timeline == nil || r.Timeline.Limits == nil {
 		return nil

@@ -65,8 +65,9 @@ function drawPermits(box, all, clock, cutOff) {
       label: 'held, but not counted', fill: '--fault', stroke: '--fault', width: 0, steps: true, stacked: true,
       values: known(expanded(b.uncounted, clock)),
     },
-    {label: 'limit', stroke: '--ink', dash: [5, 4], width: 1.5, values: known(limitIn(b.limit, clock)), steps: true, gaps: true},
-  ], 110, [0, Math.max(...b.limit.map(([, limit]) => limit))]);
+    b.limit.some(([, limit]) => limit > 0) && {label: 'limit', stroke: '--ink', dash: [5, 4], width: 1.5, values: known(limitIn(b.limit, clock)), steps: true, gaps: true},
+    !!b.monitored && {label: 'limit, only monitored', stroke: '--soft', dash: [2, 4], width: 1.5, values: known(limitIn(b.monitored, clock)), steps: true, gaps: true},
+  ], 110, [0, Math.max(...[...b.limit, ...b.monitored ?? []].map(([, limit]) => limit))]);
   /** @type {(some: RunBucket[], kind: string) => unknown[]} */
   const charts = (some, kind) => [
     some.length > chartedBuckets && h('p', {class: 'soft'}, `The ${chartedBuckets} of ${number(some.length)} buckets with the most ${kind}.`),

@@ -30,7 +30,7 @@ type BucketPoint = [at: number, value: number];
 type BinValue = [bin: number, value: number];
 
 interface RunBucket {
-  title: string, shared?: boolean, throttled: number, limit: BucketPoint[],
+  title: string, shared?: boolean, throttled: number, limit: BucketPoint[], monitored?: BucketPoint[],
   peaks: BinValue[], uncounted?: BinValue[], peak: number, peak_with_uncounted?: number,
 }
 

@@ -19,9 +19,12 @@ type limit struct {
 	result.GroupLimit
 }
 
-// limitIn returns a group's limit in a cluster state.
+// limitIn returns a group's limit in a cluster state. It assumes that shared buckets have owners, since the tracker
+// follows the updates of limits, and not the membership.
 func (t *Tracker) limitIn(s *cluster.State, group string) limit {
-	inForce, _ := result.LimitInForce(&t.switches, s.Group(group), wlm.ConditionsIn(s)) // It is zero if none applies.
+	on := wlm.ConditionsIn(s)
+	on.HasOwners = nil
+	inForce, _ := result.LimitInForce(&t.switches, s.Group(group), on) // It is zero if none applies.
 	return limit{inForce}
 }
 
@@ -36,7 +39,7 @@ func (l limit) String() string {
 
 // changedLimits returns the IDs of the groups whose limits differ between two states, and of all deleted groups.
 func (t *Tracker) changedLimits(prev, next *cluster.State) (groups []string) {
-	if prev.Mode() == next.Mode() && prev.HasOwners() == next.HasOwners() && slices.Equal(prev.Groups(), next.Groups()) {
+	if prev.Mode() == next.Mode() && slices.Equal(prev.Groups(), next.Groups()) {
 		return nil
 	}
 	for _, g := range next.Groups() {

@@ -22,8 +22,10 @@ type Bucket struct {
 	Shared bool   `json:"shared,omitempty"`
 	// Throttled counts the throttled attempts whose last request for a permit went to this bucket.
 	Throttled int     `json:"throttled"`
-	Limit     []Point `json:"limit"` // 0 stands for no limit, and for one that is only monitored.
-	Held      []Point `json:"-"`     // the permits that a node counts
+	Limit     []Point `json:"limit"` // 0 stands for no limit in force.
+	// Monitored is like Limit, for a limit that is only monitored. It is nil if there never is one.
+	Monitored []Point `json:"monitored,omitempty"`
+	Held      []Point `json:"-"` // the permits that a node counts
 	// WithUncounted adds to Held the permits of running searches that no owner counts any longer. Its value is 0
 	// while there are no such permits, and it is nil if there never are any. See [sharedHold].
 	WithUncounted []Point `json:"-"`
@@ -168,11 +170,8 @@ func (cs *charts) request(e *history.Event, node string, c *Client) {
 	// requests are the only evidence that a limit has changed.
 	if b.Limit == nil || e.Version >= group.version {
 		group.version = max(group.version, e.Version)
-		if limit, _ := cs.nodes.LimitAt(e.Group, e.Version); limit.Monitored {
-			b.setLimit(e.At, 0)
-		} else {
-			b.setLimit(e.At, e.Limit)
-		}
+		read, _ := cs.nodes.LimitAt(e.Group, e.Version) // An unknown limit is not monitored.
+		b.setLimit(e.At, e.Limit, read.Monitored)
 	}
 }
 
@@ -191,18 +190,27 @@ func (cs *charts) followLimits(published *history.Event, node string) {
 		group.version = published.Version
 		for _, b := range group.buckets {
 			switch {
-			case b.by != limit.By, limit.Monitored:
-				b.setLimit(published.At, 0)
+			case b.by != limit.By:
+				b.setLimit(published.At, 0, false)
 			case b.Shared:
-				b.setLimit(published.At, limit.SharedLimit)
+				b.setLimit(published.At, limit.SharedLimit, limit.Monitored)
 			default:
-				b.setLimit(published.At, limit.NodeLimit)
+				b.setLimit(published.At, limit.NodeLimit, limit.Monitored)
 			}
 		}
 	}
 }
 
-func (b *Bucket) setLimit(at time.Duration, limit int) { b.Limit = withValue(b.Limit, at, limit) }
+func (b *Bucket) setLimit(at time.Duration, limit int, isMonitored bool) {
+	inForce, monitored := limit, 0
+	if isMonitored {
+		inForce, monitored = 0, limit
+	}
+	b.Limit = withValue(b.Limit, at, inForce)
+	if monitored > 0 || b.Monitored != nil {
+		b.Monitored = withValue(b.Monitored, at, monitored)
+	}
+}
 
 // finish gives the buckets their titles, and returns them. If a user or role has buckets in several groups, their
 // titles also name the group.

@@ -79,6 +79,9 @@ func describeRun(run *timeline.Run) (lines []string) {
 	}
 	for _, b := range run.Buckets {
 		line := fmt.Sprintf("chart %s, held %v, limit %v", b.Title, values(b.Held), values(b.Limit))
+		if b.Monitored != nil {
+			line += fmt.Sprintf(", monitored %v", values(b.Monitored))
+		}
 		if b.WithUncounted != nil {
 			line += fmt.Sprintf(", with uncounted %v", values(b.WithUncounted))
 		}
@@ -111,7 +114,7 @@ steps:
   - {at: 1s, search: a, group: g, via: m1, takes: 9s}
   - {at: 2s, put_group: g, resiliency_mode: enforced}
   - {at: 3s, search: b, group: g, via: m1}`,
-			[]string{`^a acquires.*\[a\] limit 1 \(only monitored\)$`, `^b is throttled.*\[a\] limit 1$`, `^chart g on m1.* limit \[0 1\]`}, "",
+			[]string{`^a acquires.*\[a\] limit 1 \(only monitored\)$`, `^b is throttled.*\[a\] limit 1$`, `^chart g on m1.* limit \[0 1\], monitored \[1 0\]`}, "",
 		},
 		{
 			"a shared limit without an owner is not in force", "", `cluster: {managers: 1, data: 1}
