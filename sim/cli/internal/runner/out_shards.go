@@ -2,7 +2,6 @@ package runner
 
 import (
 	"io"
-	"os"
 	"path/filepath"
 	"slices"
 
@@ -51,28 +50,33 @@ func (r *Runner) writePage(tasks []campaign.Task, own []*result.Result) error {
 // newProblems returns the results in --out that have not passed, and are still valid. It skips the folders in seen,
 // and adds those that it reads.
 func (r *Runner) newProblems(seen map[string]bool) (problems []*result.Result) {
+	tooOld := 0
 	plain, compared, _ := campaign.Folders(r.Out) // If the directory cannot be searched, it has no results to add.
 	for _, folder := range slices.Concat(plain, compared) {
 		if seen[folder] || campaign.Outdated.IsOn(folder) || campaign.Gone.IsOn(folder) {
 			continue
 		}
 		stored, ok := resultIn(folder)
-		if ok && r.mayBeOfEarlierRelease(stored, folder) {
-			continue // It is not marked as seen, since its shard may only have yet to finish.
-		}
 		seen[folder] = true
-		if ok && isProblem(stored) && !r.hasOtherVersion(stored) {
+		switch {
+		case !ok || !isProblem(stored) || r.hasOtherVersion(stored):
+		case r.isTooOldToDraw(stored):
+			tooOld++
+		default:
 			problems = append(problems, stored)
 		}
+	}
+	if tooOld > 0 {
+		safetext.Printf(r.Stderr, "note: the report leaves out %s in %s that did not pass under an earlier release: run those again, or use another directory",
+			english.Count(tooOld, "run"), r.Out)
 	}
 	return problems
 }
 
-// mayBeOfEarlierRelease reports whether a stored result may lack what a page draws. A failure names its build, and a
-// command writes a [foundFile] beside each of its results when it has run them all.
-func (r *Runner) mayBeOfEarlierRelease(stored *result.Result, folder string) bool {
-	_, err := os.Stat(filepath.Join(folder, foundFile))
-	return err != nil && stored.Build != r.Build
+// isTooOldToDraw reports whether a result was stored before release 0.21.0, and so may lack what a page draws. Later
+// results have a digest of their scenario, except those of wlmsim fuzz, whose failures name their build.
+func (r *Runner) isTooOldToDraw(stored *result.Result) bool {
+	return stored.Digest == "" && stored.Build != r.Build
 }
 
 // resultFiles returns the paths at which results are stored. Such a file is as private as the traces of its run, which

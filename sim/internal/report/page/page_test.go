@@ -87,15 +87,6 @@ func TestDamagedHistoryCostsOnlyItsOwnTimeline(t *testing.T) {
 	require.Contains(t, parts["history-2"], "fault begins: of b")
 }
 
-func TestPageGivesTheReasonOfAStoredResultWithoutASummary(t *testing.T) {
-	r := newResult("a", check.Inconclusive)
-	r.Checks = result.Of([]check.Result{{Name: "profile", Verdict: check.Inconclusive, Message: "the group is invalid"}})
-	text := renderPage(t, []*result.Result{r}, nil)
-	require.Contains(t, text, "): the group is invalid</li>")
-	require.Contains(t, embeddedData(t, text)["results"], `"summary": "the group is invalid"`)
-	require.Empty(t, r.Summary, "the caller's result stays as it is")
-}
-
 func withProfile(profile string, r *result.Result) *result.Result {
 	r.Profile = profile
 	return r

@@ -68,7 +68,7 @@ func packedTimeline(r *result.Result, open func(*result.Result) (fs.File, error)
 		return packedJSON(runTimeline{Error: err.Error()})
 	}
 	axis := axisOf(r, run)
-	return packedJSON(runTimeline{Run: run, Axis: axis, Attempts: run.BinAttempts(axis.End), Events: header.Events, Dropped: header.Dropped})
+	return packedJSON(runTimeline{Run: run, Axis: axis, Attempts: run.SortIntoBins(axis.End), Events: header.Events, Dropped: header.Dropped})
 }
 
 func packedJSON(value any) ([]byte, error) {

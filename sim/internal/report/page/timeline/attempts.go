@@ -30,9 +30,9 @@ type Layer struct {
 	Counts []int  `json:"counts,omitempty"` // one for each interval; nil in [Attempts]
 }
 
-// BinAttempts sorts the attempts of a run into the bins of a time axis that ends after the given seconds, and into
+// SortIntoBins sorts the attempts of a run into the bins of a time axis that ends after the given seconds, and into
 // the layers of their outcomes. It also sorts the permits of each bucket into those bins.
-func (run *Run) BinAttempts(end float64) *Attempts {
+func (run *Run) SortIntoBins(end float64) *Attempts {
 	attempts := slices.DeleteFunc(slices.Clone(run.Clients), func(c *Client) bool { return c.Series == "" })
 	var total outcome.Counts
 	for _, c := range attempts {

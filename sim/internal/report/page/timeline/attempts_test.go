@@ -26,7 +26,7 @@ steps: [{at: 1100ms, crash: d2, for: 2s}]`, "")
 	all := r.Searches
 
 	run := timeline.OfRun(r, r.History.Events())
-	a := run.BinAttempts(1e6) // One bin has all attempts.
+	a := run.SortIntoBins(1e6) // One bin has all attempts.
 	require.Equal(t, map[string]int{"served in full": all.Served - all.Partial, "partial": all.Partial, "gave up": all.GaveUp}, countByLabel(run, a))
 	require.Len(t, a.Latencies, 8, "each of three filters can be set or not, and only one load was served")
 	points := a.Latencies["ann\nm1\n\nweb"]
@@ -41,7 +41,7 @@ steps:
   - {at: 1500ms, search: long, group: g, via: m1, takes: 3s}
   - {at: 2500ms, search: short, group: g, via: m1, takes: 10ms}`, "")
 	run := timeline.OfRun(r, r.History.Events())
-	require.EqualValues(t, 1, run.BinAttempts(100).Interval)
+	require.EqualValues(t, 1, run.SortIntoBins(100).Interval)
 	require.Equal(t, []timeline.BinValue{{1, 1}, {2, 2}, {3, 1}, {5, 0}}, run.Buckets[0].Peaks)
 	require.Equal(t, 2, run.Buckets[0].Peak)
 	require.Nil(t, run.Buckets[0].Uncounted)

@@ -30,7 +30,7 @@ type Bucket struct {
 	// while there are no such permits, and it is nil if there never are any. See [sharedHold].
 	WithUncounted []Point `json:"-"`
 
-	// [Run.BinAttempts] sets the following fields. Peaks has the highest value of Held in each bin, and Uncounted how
+	// [Run.SortIntoBins] sets the following fields. Peaks has the highest value of Held in each bin, and Uncounted how
 	// far that of WithUncounted lies above it. Peak and PeakWithUncounted are the highest values of the whole run.
 	Peaks             []BinValue `json:"peaks"`
 	Uncounted         []BinValue `json:"uncounted,omitzero"`

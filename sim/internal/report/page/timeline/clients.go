@@ -26,7 +26,7 @@ type Client struct {
 	Series string        `json:"series,omitempty"`
 	From   time.Duration `json:"from"`
 	// Layer is the position in [Attempts.Layers], from 1, of the layer that counts the attempt. It is 0 if the attempt
-	// has not ended. Bin is the index of the interval in which the attempt was sent. [Run.BinAttempts] sets both.
+	// has not ended. Bin is the index of the interval in which the attempt was sent. [Run.SortIntoBins] sets both.
 	Layer int `json:"layer,omitempty"`
 	Bin   int `json:"bin,omitempty"`
 	// LatencyMS is set for a served attempt. For a load's attempt, it includes [result.LoadDetail.RoundTripMS].

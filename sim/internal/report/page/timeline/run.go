@@ -22,7 +22,7 @@ type Run struct {
 	Rows     []*RunRow     `json:"rows"`
 	Messages []*Message    `json:"messages"`
 	Buckets  []*Bucket     `json:"buckets"`
-	// Faults is set only for a result without a timeline of its own, which is that of a run without loads and rows of steps.
+	// Faults is set only for a result without a timeline of its own. A result has one if it has a load or a table of steps.
 	Faults []result.Change `json:"-"`
 }
 

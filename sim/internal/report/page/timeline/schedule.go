@@ -120,7 +120,7 @@ func wordsOf(step *result.Step) string {
 	if step.Kind == result.Preempted {
 		return "is " + step.Text
 	}
-	return narration.WordsOf(step)
+	return step.Words
 }
 
 func (s *scheduleBuilder) addWords(rows []*ScheduleRow) {

@@ -57,16 +57,6 @@ func TestScheduleTellsADeletedGroupFromItsSuccessor(t *testing.T) {
 	}, `is throttled|can see group "g",`)
 }
 
-func TestScheduleOfAnEarlierReleaseHasNoGuessedState(t *testing.T) {
-	r := replay(t, recreation, "submitted", searchesInTheSecondLag)
-	r.Exploration.Setup = nil
-	steps := r.Exploration.Outcomes[0].Steps
-	steps[slices.IndexFunc(steps, func(s result.Step) bool { return s.Kind == string(probe.Rejected) })].Words = "is throttled"
-
-	want := []string{`m1 has the initial state$`, `^second is over the limit, but is admitted.*m1 has state v2$`}
-	requireLines(t, describeSchedule(r), want, `counters (true|false)|can see group|is throttled`)
-}
-
 func TestSearchOfTheSetupHoldsItsPermitAndHasItsName(t *testing.T) {
 	r := replay(t, `groups: {g: {shared_limit: 1}}
 explore:
@@ -104,17 +94,14 @@ explore:
     fault: [{crash: d1}]
   observe: {status: one.status}
 `, "", "client×2 m1>d1.gossip client fault")
-	requireTrueWords := func() {
-		want := []string{`reaches d1, which is about to respond`, `d1 crashes`, `gets 500`}
-		requireLines(t, describeSchedule(r), want, `gets a response`)
-		requireLines(t, []string{report.Steps(r)}, want, `gets a response`)
-	}
-	requireTrueWords()
+	want := []string{`reaches d1, which is about to respond`, `d1 crashes`, `gets 500`}
+	requireLines(t, describeSchedule(r), want, `gets a response`)
+	requireLines(t, []string{report.Steps(r)}, want, `gets a response`)
 
-	// Earlier releases have stored these words.
+	// Earlier releases have stored these words, and wlmsim merge prints their results.
 	steps := r.Exploration.Outcomes[0].Steps
 	steps[slices.IndexFunc(steps, func(s result.Step) bool { return s.Kind == string(probe.DataNodeAnswer) })].Words = "gets a response from d1"
-	requireTrueWords()
+	requireLines(t, []string{report.Steps(r)}, want, `gets a response`)
 }
 
 func TestScheduleTellsANestedSearchFromItsParent(t *testing.T) {
