@@ -38,8 +38,8 @@ const (
 		"The tables count each search once, by its final result."
 )
 
-// explainTerms writes the last footnotes of a report. They say which code each profile imitates, unless that is the
-// default. For an exploration that has passed, a footnote only points to the help.
+// explainTerms writes the last footnotes of a report. They say which code each profile imitates, unless that is a
+// version of OpenSearch. For an exploration that has passed, a footnote only points to the help.
 func (p *printer) explainTerms(results []*result.Result) {
 	profiles := wlm.Profiles()
 	for _, r := range results {
@@ -48,7 +48,7 @@ func (p *printer) explainTerms(results []*result.Result) {
 			continue
 		}
 		for _, profile := range profiles {
-			if profile.Name == r.Profile && !profile.IsDefault() {
+			if profile.Name == r.Profile && !profile.IsOpenSearch() {
 				p.explain(footnote(profile.About))
 			}
 		}

@@ -24,13 +24,13 @@ const (
 	maxPrelude       = 2  // equal steps that a shortened table shows before its first difference
 )
 
-// describeProfiles says which code the profiles of the results imitate, except for the default. A reader who has only
-// the page would otherwise take "reviewed: not reproduced" for a review that failed to reproduce a bug.
+// describeProfiles says which code the profiles of the results imitate, except for versions of OpenSearch. A reader
+// who has only the page would otherwise take "reviewed: not reproduced" for a review that failed to reproduce a bug.
 func describeProfiles(results []*result.Result) string {
 	var sentences []string
 	for _, p := range slices.Backward(wlm.Profiles()) { // The table has the oldest code last.
 		isUsed := slices.ContainsFunc(results, func(r *result.Result) bool { return r.Profile == p.Name })
-		if isUsed && !p.IsDefault() {
+		if isUsed && !p.IsOpenSearch() {
 			sentences = append(sentences, p.About)
 		}
 	}

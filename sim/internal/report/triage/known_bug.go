@@ -89,7 +89,7 @@ func switchesBehind(bug string) (settings []string) {
 func IsUnreleased(bug string) bool { return profilesWith(bug) != nil && !isInOpenSearch(bug) }
 
 func isInOpenSearch(bug string) bool {
-	return slices.ContainsFunc(profilesWith(bug), func(p wlm.Profile) bool { return p.IsOpenSearch() })
+	return slices.ContainsFunc(profilesWith(bug), wlm.Profile.IsOpenSearch)
 }
 
 func profilesWith(bug string) (affected []wlm.Profile) {
