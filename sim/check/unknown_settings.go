@@ -3,6 +3,7 @@ package check
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -23,7 +24,11 @@ type vocabulary struct {
 // an attribute here once decision.go and the checks in [readsSettings] know what it means.
 var implemented = vocabulary{
 	fields: []string{
-		"_id", "name", "resiliency_mode", "resource_limits", "settings", "updated_at",
+		"_id", "name", "resiliency_mode", "updated_at",
+		"resource_limits", "resource_limits.cpu", "resource_limits.memory", "resource_limits.native_memory",
+		"settings", "settings.override_request_values", "settings.search.batched_reduce_size",
+		"settings.search.cancel_after_time_interval", "settings.search.default_search_timeout",
+		"settings.search.max_buckets", "settings.search.max_concurrent_shard_requests",
 		"throttling", "throttling.attribute", "throttling.by", "throttling.node_limit", "throttling.shared_limit",
 	},
 	attributes: []cluster.Attribute{cluster.ByGroup, cluster.ByUsername, cluster.ByRole},
@@ -48,27 +53,40 @@ func (v vocabulary) lacks(g *cluster.Group) string {
 	return ""
 }
 
-// unknownField returns the path of the first field that is set in a struct, or in a struct within it, and that v does
-// not list. It returns "" if there is none, or if value is neither a struct nor a pointer to one. The paths of the
-// struct's own fields begin with prefix.
-func (v vocabulary) unknownField(prefix string, value reflect.Value) string {
-	if value = reflect.Indirect(value); value.Kind() != reflect.Struct {
-		return ""
-	}
-	for field, inner := range value.Fields() {
-		if inner.IsZero() {
-			continue
-		}
-		key, _, _ := strings.Cut(field.Tag.Get("json"), ",")
-		path := prefix + cmp.Or(key, field.Name)
+// unknownField returns the path of the first field of an object, or of an object within it, that v does not list. It
+// returns "" if there is none. The paths of the object's own fields begin with prefix.
+func (v vocabulary) unknownField(prefix string, object reflect.Value) string {
+	fields := presentFields(object)
+	for _, key := range slices.Sorted(maps.Keys(fields)) {
+		path := prefix + key
 		if !slices.Contains(v.fields, path) {
 			return path
 		}
-		if unknown := v.unknownField(path+".", inner); unknown != "" {
+		if unknown := v.unknownField(path+".", fields[key]); unknown != "" {
 			return unknown
 		}
 	}
 	return ""
+}
+
+// presentFields returns the entries of a map, or the fields of a struct that are not zero, by their keys in JSON. It
+// returns none for other values.
+func presentFields(object reflect.Value) map[string]reflect.Value {
+	fields := map[string]reflect.Value{}
+	switch object = reflect.Indirect(object); object.Kind() {
+	case reflect.Map:
+		for key, value := range object.Seq2() {
+			fields[key.String()] = value
+		}
+	case reflect.Struct:
+		for field, value := range object.Fields() {
+			if !value.IsZero() {
+				key, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+				fields[cmp.Or(key, field.Name)] = value
+			}
+		}
+	}
+	return fields
 }
 
 // findUnknownSettingLocked records the first setting that the checks do not know, among the groups that

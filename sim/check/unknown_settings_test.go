@@ -30,6 +30,7 @@ func TestUnknownSettingIsInconclusiveInsteadOfFailed(t *testing.T) {
 		{"username", check.Failed, "over the limit"},
 		{"throttling.node_limit", check.Inconclusive, "the checks do not know the field throttling.node_limit of group web"},
 		{"resource_limits", check.Inconclusive, "the checks do not know the field resource_limits of group web"},
+		{"resource_limits.cpu", check.Inconclusive, "the checks do not know the field resource_limits.cpu of group web"},
 		{"role", check.Inconclusive, "the checks do not know the attribute role of group web"},
 	} {
 		t.Run(row.forgotten, func(t *testing.T) {
