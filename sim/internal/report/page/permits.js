@@ -66,7 +66,7 @@ function drawPermits(box, all, clock, cutOff) {
       values: known(expanded(b.uncounted, clock)),
     },
     b.limit.some(([, limit]) => limit > 0) && {label: 'limit', stroke: '--ink', dash: [5, 4], width: 1.5, values: known(limitIn(b.limit, clock)), steps: true, gaps: true},
-    !!b.monitored && {label: 'limit, only monitored', stroke: '--soft', dash: [2, 4], width: 1.5, values: known(limitIn(b.monitored, clock)), steps: true, gaps: true},
+    !!b.monitored && {label: 'limit, only monitored', stroke: '--shared', dash: [5, 4], width: 2.5, values: known(limitIn(b.monitored, clock)), steps: true, gaps: true},
   ], 110, [0, Math.max(...[...b.limit, ...b.monitored ?? []].map(([, limit]) => limit))]);
   /** @type {(some: RunBucket[], kind: string) => unknown[]} */
   const charts = (some, kind) => [
