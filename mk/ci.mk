@@ -1,8 +1,15 @@
-## Mostly for CI
+## Mostly for CI and releases
 
 # compat, lint-scripts, soak and test-hosts need them.
 packages: ## installs the Debian packages for tests; needs root
 	.ci/packages
+
+# The tests of these packages take two thirds of the time of make race. They mostly simulate, and make test-full runs
+# them too. RACE_SCENARIOS still takes the simulator and the commands through the race detector.
+RACE_SLOWEST = sim/(cli|internal/world|internal/sizing/size|simtest|explore/shrink|tests/[a-z]*)
+
+race-sample: RACE_PACKAGES = ./sim/explore ./sim/node $$($(GO) list ./... | grep -vE '/$(RACE_SLOWEST)$$')
+race-sample: race ## runs make race without its slowest packages
 
 # A seeded bubble has one processor, so the first command also runs the node's tests on several.
 test-plain: ## tests the node and simtest without exact seeds
@@ -18,6 +25,9 @@ check-patch-sample: ## runs each stage of check-patch on a few fixed inputs
 mutants-quick: ## fails unless each mutant is caught as its patch says
 	$(GO) run ./sim/internal/tools/mutants -quick
 
+test-interleave-race: ## tests package interleave with -race and -cover
+	$(SEEDS) $(EXACT_GO) $(TEST) -race -cover -short ./sim/interleave
+
 # This installs from the clone, a release and a Git URL, and runs the commands in an empty directory.
 test-install: ## installs in three ways, and follows the README
 	.ci/install
@@ -26,7 +36,7 @@ test-second-environment: ## runs demo and test as another user; needs root
 	.ci/second-environment
 
 # This is for trying another release of Go. The skipped tests would compile its standard library again.
-test-exact-sample: build ## runs a sample of test-exact, without a C compiler
+test-exact-sample: build ## tests exact seeds and interleave, without a C compiler
 	$(SEEDS) $(EXACT_GO) $(TEST) -short ./internal/goruntime/exact ./sim/interleave
 	$(SEEDS) $(EXACT_GO) $(TEST) -skip 'TestMain|TestEnable|Debugger|Benchmarks' ./sim/interleave
 	$(EXACT_GO) $(TEST) -v -run 'OptionsDoNotChangeARun//garbage' ./sim/tests/combinations
