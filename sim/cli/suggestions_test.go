@@ -11,6 +11,7 @@ func TestUnknownCommandSuggestsTheRightOne(t *testing.T) {
 	for _, row := range []struct{ line, want string }{
 		{"replay a.yaml", `unknown command "replay": did you mean wlmsim run?`},
 		{"replay a.yaml --seed 3", `unknown command "replay": did you mean wlmsim run?`},
+		{"help scenarios", `unknown command "scenarios": did you mean wlmsim scenario?`},
 		{"status", `unknown command "status": did you mean wlmsim ctl status?`},
 		{"kill m2 --for 5s", `unknown command "kill": did you mean wlmsim ctl kill?`},
 		{"crash m2", `unknown command "crash": did you mean wlmsim ctl crash?`},
