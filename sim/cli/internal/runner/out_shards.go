@@ -74,9 +74,11 @@ func (r *Runner) newProblems(seen map[string]bool) (problems []*result.Result) {
 }
 
 // isTooOldToDraw reports whether a result was stored before release 0.21.0, and so may lack what a page draws. Later
-// results have a digest of their scenario, except those of wlmsim fuzz, whose failures name their build.
+// results have a digest of their scenario, with two exceptions. A failure of wlmsim fuzz names its build instead. The
+// result of a crashed worker has only checks, which a page can always show.
 func (r *Runner) isTooOldToDraw(stored *result.Result) bool {
-	return stored.Digest == "" && stored.Build != r.Build
+	hasOnlyChecks := stored.SimulatedSeconds == 0 && stored.Exploration == nil
+	return stored.Digest == "" && stored.Build != r.Build && !hasOnlyChecks
 }
 
 // resultFiles returns the paths at which results are stored. Such a file is as private as the traces of its run, which
