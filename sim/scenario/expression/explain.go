@@ -31,8 +31,10 @@ func (n *Names) explain(text string, err error) (col int, why string) {
 	return col, n.reworded(unescapeTokens(message))
 }
 
+// InQuotes matches a string in an expression, with its quotes.
+var InQuotes = regexp.MustCompile("\"[^\"]*\"|'[^']*'|`[^`]*`")
+
 var (
-	InQuotes        = regexp.MustCompile("\"[^\"]*\"|'[^']*'|`[^`]*`")
 	singleEquals    = regexp.MustCompile(`(?:^|[^=!<>])(=)(?:[^=]|$)`)
 	spaceBeforeUnit = regexp.MustCompile(`[0-9.]+ +(%|(?:ns|us|µs|ms|s|m|h)\b)`)
 )

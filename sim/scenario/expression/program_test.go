@@ -72,7 +72,7 @@ func world() expression.Env {
 	}
 }
 
-// Invariant 4: expressions can use the results of requests, loads, nodes and groups.
+// Invariant 4 of package scenario: expressions can use the results of requests, loads, nodes and groups.
 func TestExpressionsReadTheResultsOfARun(t *testing.T) {
 	f := parse(t, asked)
 	vars := f.Vars(scenario.InRun, world())
