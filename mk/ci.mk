@@ -4,8 +4,9 @@
 packages: ## installs the Debian packages for tests; needs root
 	.ci/packages
 
-# The tests of these packages take two thirds of the time of make race. They mostly simulate, and make test-full runs
-# them too. RACE_SCENARIOS still takes the simulator and the commands through the race detector.
+# The tests of these packages take over half of the time of make race, and make test-full runs them too. Without
+# them, the race detector still sees the simulator and wlmsim run through RACE_SCENARIOS, and live nodes through the
+# tests of sim/internal/live. It does not see the other commands.
 RACE_SLOWEST = sim/(cli|internal/world|internal/sizing/size|simtest|explore/shrink|tests/[a-z]*)
 
 race-sample: RACE_PACKAGES = ./sim/explore ./sim/node $$($(GO) list ./... | grep -vE '/$(RACE_SLOWEST)$$')
