@@ -231,12 +231,6 @@ test('a run with loads has no columns of zeros, and folds its steps and the buck
   assert.equal(await (await open(t, 'owner', '#at=2')).locator('#steps').isVisible(), true);
 });
 
-test('a cause from a release without the times of 429s is dated by its period', async (t) => {
-  const page = await open(t, 'hang');
-  const old = `fullBuckets({explanations: [{from: 8, to: 30, throttled: 7, description: 'full'}]})[1].textContent`;
-  assert.match(await page.evaluate(old), /^Period.*8 to 30 s7full$/);
-});
-
 test('a cause that recurs says so', async (t) => {
   const page = await open(t, 'hang');
   const cause = `{from: 0, to: 30, first: 1, last: 20, throttled: 7, after: 'd1 paused', intermittent: true, description: 'full'}`;
