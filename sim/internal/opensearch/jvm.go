@@ -36,8 +36,8 @@ type JVM struct {
 }
 
 // Launch compiles the plugin against the jars in a directory that [Open] accepts, and starts a Java process without
-// nodes.
-func Launch(ctx context.Context, jars string) (*JVM, error) {
+// nodes. javaFlags override the usual flags of that process.
+func Launch(ctx context.Context, jars string, javaFlags ...string) (*JVM, error) {
 	build, buildErr := Open(jars)
 	jdk, jdkErr := FindJDK()
 	if err := errors.Join(buildErr, jdkErr); err != nil {
@@ -48,19 +48,19 @@ func Launch(ctx context.Context, jars string) (*JVM, error) {
 		return nil, err
 	}
 	j := &JVM{build: build, jars: jars, dir: dir}
-	if err := j.launch(ctx, jdk); err != nil {
+	if err := j.launch(ctx, jdk, javaFlags); err != nil {
 		return nil, errors.Join(err, j.Stop())
 	}
 	return j, nil
 }
 
-func (j *JVM) launch(ctx context.Context, jdk string) error {
+func (j *JVM) launch(ctx context.Context, jdk string, javaFlags []string) error {
 	classes, err := compile(ctx, j.dir, jdk, j.build.classPath)
 	if err != nil {
 		return err
 	}
 
-	process := exec.Command(tool(jdk, "java"),
+	usualFlags := []string{
 		"-Xmx2g",
 		"-XX:+UseG1GC",
 		"-XX:MaxGCPauseMillis=20", // A pause stalls all nodes at once.
@@ -69,10 +69,10 @@ func (j *JVM) launch(ctx context.Context, jdk string) error {
 		"-Dopensearch.set.netty.runtime.available.processors=false", // Nodes that start together would race to set it.
 		"--enable-native-access=ALL-UNNAMED",
 		"-Dorg.apache.logging.log4j.level=WARN",
-		"-Djava.io.tmpdir="+j.dir,
-		"-cp", classes+string(os.PathListSeparator)+j.build.classPath,
-		"Nodes", j.dir,
-	)
+		"-Djava.io.tmpdir=" + j.dir,
+		"-cp", classes + string(os.PathListSeparator) + j.build.classPath,
+	}
+	process := exec.Command(tool(jdk, "java"), slices.Concat(usualFlags, javaFlags, []string{"Nodes", j.dir})...)
 	process.Stdout, process.Stderr = &j.output, &j.output
 	if j.input, err = process.StdinPipe(); err != nil {
 		return err

@@ -114,7 +114,8 @@ func main() {
 }
 
 func measure(ctx context.Context, setups []setup, dir string, runs int, length time.Duration, picture string) error {
-	jvm, err := opensearch.Launch(ctx, dir)
+	// Turn the optimizing compiler on. The loads warm up first, and without it each shard takes measurably longer.
+	jvm, err := opensearch.Launch(ctx, dir, "-XX:TieredStopAtLevel=4")
 	if err != nil {
 		return err
 	}
