@@ -22,3 +22,9 @@ scenarios/partition/a-deposed-leader-serves-no-stale-read.yaml:
     - 'expect get_groups first: "g" in groups'
     - 'expect get_groups second: "g" in groups'
     - expect state.m2.leader == "m2"
+
+scenarios/3.10/a-full-pool-rejects-a-granted-search.yaml:
+  cause: >-
+    OpenSearch's hash ring is not modelled, so its owner of a bucket differs by chance. That decides which of the
+    searches "one" and "two" meets the full pool. The expectations allow either.
+  checks: [causes]
