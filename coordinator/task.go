@@ -19,8 +19,8 @@ const (
 )
 
 // beginTask registers the search in the task registry, as a child of the task in ctx. It is called only
-// after admission, so that a throttled search does not pay for a registry entry. Until then, the search
-// has started no work that a client could cancel.
+// once the search is admitted or queued, so that a throttled search does not pay for a registry entry. Until then,
+// the search has started no work that a client could cancel.
 func (s *search) beginTask(ctx context.Context) context.Context {
 	spec := task.Spec{Action: ActionSearch, Parent: task.From(ctx), OpaqueID: s.request.OpaqueID, Describe: s.describe}
 	if s.request.ScrollID != "" {

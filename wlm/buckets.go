@@ -15,31 +15,38 @@ type BucketUsage struct {
 	Principal string            `json:"principal"` // Principal is the user or role, or "" for the whole group.
 	// Shared is true for a cluster-wide bucket (shared_limit) whose permits this node has granted, and
 	// false for a local one (node_limit).
-	Shared bool `json:"shared"`
-	Held   int  `json:"held"`
+	Shared  bool `json:"shared"`
+	Held    int  `json:"held"`
+	Waiting int  `json:"waiting,omitzero"` // Waiting counts the searches in the bucket's request queue.
 }
 
 // Buckets returns the buckets in use on this node, the fullest first. The list is never nil.
 func (t *Throttle) Buckets() []BucketUsage {
 	all := []BucketUsage{}
-	add := func(key bucketKey, shared bool, held int) {
-		if held > 0 {
-			all = append(all, BucketUsage{key.group, key.by, key.principal, shared, held})
+	add := func(key bucketKey, shared bool, held, waiting int) {
+		if held+waiting > 0 {
+			all = append(all, BucketUsage{key.group, key.by, key.principal, shared, held, waiting})
 		}
 	}
 	t.permits.mu.Lock()
+	waiting := t.permits.queues.lengthsLocked()
 	for key, b := range t.permits.buckets {
-		add(key, false, b.held)
+		add(key, false, b.held, waiting[key])
+		delete(waiting, key)
 	}
 	t.permits.mu.Unlock()
+	for key, n := range waiting { // During a registration lag, a bucket can have waiters but no holder.
+		add(key, false, 0, n)
+	}
 	t.owned.mu.Lock()
 	for name, grants := range t.owned.buckets {
-		add(parseBucketKey(name), true, len(grants))
+		add(parseBucketKey(name), true, len(grants), 0)
 	}
 	t.owned.mu.Unlock()
 	slices.SortStableFunc(all, func(a, b BucketUsage) int {
 		return cmp.Or(
 			b.Held-a.Held,
+			b.Waiting-a.Waiting,
 			cmp.Compare(a.Group, b.Group),
 			cmp.Compare(a.By, b.By),
 			cmp.Compare(a.Principal, b.Principal),
@@ -55,11 +62,13 @@ type GroupPermits struct {
 	Held    int    `json:"held"`
 	// Shared counts the permits under the group's cluster-wide shared_limit that this node has granted,
 	// to searches on any node.
-	Shared int `json:"shared,omitzero"`
+	Shared  int `json:"shared,omitzero"`
+	Waiting int `json:"waiting,omitzero"` // Waiting counts the searches in the group's request queues.
 }
 
 // Permits counts the permits in use per workload group, sorted by group ID. It includes the local permits of
-// this node's searches, and the shared permits that this node has granted. Groups with neither are left out.
+// this node's searches, and the shared permits that this node has granted. Groups with neither, and without a
+// waiting search, are left out.
 func (t *Throttle) Permits() []GroupPermits {
 	byGroup := map[string]GroupPermits{}
 	t.permits.mu.Lock()
@@ -68,6 +77,12 @@ func (t *Throttle) Permits() []GroupPermits {
 			g := byGroup[key.group]
 			byGroup[key.group] = GroupPermits{Group: key.group, Buckets: g.Buckets + 1, Held: g.Held + b.held}
 		}
+	}
+	for key, n := range t.permits.queues.lengthsLocked() {
+		g := byGroup[key.group]
+		g.Group = key.group
+		g.Waiting += n
+		byGroup[key.group] = g
 	}
 	t.permits.mu.Unlock()
 	for _, r := range t.Granted() {
@@ -90,11 +105,11 @@ func (t *Throttle) ReleasedAgain() uint64 {
 	return t.permits.doubleReleases
 }
 
-// Entries returns the number of buckets and shared permits that the throttle keeps in
+// Entries returns the number of buckets, request queues and shared permits that the throttle keeps in
 // memory. It is 0 when no search is running and no shared permit is granted.
 func (t *Throttle) Entries() int {
 	t.permits.mu.Lock()
-	inLedger := len(t.permits.buckets) + len(t.permits.sharedInUse)
+	inLedger := len(t.permits.buckets) + len(t.permits.sharedInUse) + len(t.permits.queues.lengthsLocked())
 	t.permits.mu.Unlock()
 	t.owned.mu.Lock()
 	defer t.owned.mu.Unlock()

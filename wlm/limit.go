@@ -12,6 +12,9 @@ type Limit struct {
 	NodeLimit, SharedLimit int               // 0 means that no such limit applies.
 	By                     cluster.Attribute // By says whether each user or role has a bucket, or the whole group one.
 	Monitored              bool              // A search over the limit runs without a permit, instead of getting 429.
+	// Queue is how many searches of a bucket may wait for a permit of NodeLimit. It is 0 beside a shared limit and in
+	// monitor mode, whatever the group states.
+	Queue int
 }
 
 // Conditions are the facts about a node, apart from a group's own settings, that decide whether a limit applies
@@ -66,10 +69,14 @@ func (s *Switches) LimitOf(group *cluster.Group, on Conditions) (Limit, error) {
 	if node+shared == 0 {
 		return Limit{}, ErrNoOwner
 	}
-	return Limit{
+	limit := Limit{
 		NodeLimit:   node,
 		SharedLimit: shared,
 		By:          group.Throttling.Dimension(),
 		Monitored:   s.Monitor == MonitorObserves && group.ResiliencyMode == cluster.Monitor,
-	}, nil
+	}
+	if group.Queue != nil && shared == 0 && group.ResiliencyMode != cluster.Monitor && s.CheckQueue() == nil {
+		limit.Queue = group.Queue.Size()
+	}
+	return limit, nil
 }

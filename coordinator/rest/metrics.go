@@ -125,6 +125,10 @@ func (m collector) Collect(ch chan<- prometheus.Metric) {
 		send(prometheus.GaugeValue, "shared_permits_held",
 			"Permits held under shared_limit in the buckets that this node owns, by workload group.",
 			float64(p.Shared), labels{"group": group})
+		if m.h.config.Switches.Queue == wlm.QueueWaits {
+			send(prometheus.GaugeValue, "searches_waiting", "Searches that wait in a request queue, by workload group.",
+				float64(p.Waiting), labels{"group": group})
+		}
 	}
 	for group, o := range outcomes {
 		byOutcome := map[string]uint64{

@@ -33,7 +33,7 @@ func Tag(rules []*cluster.Rule, switches wlm.Switches, p wlm.Principal, index st
 func TagPage(rules []*cluster.Rule, switches wlm.Switches, p wlm.Principal, index string) string {
 	p = Parsed(p, switches)
 	principals, indices := requestWeights(p, index)
-	principalsOf, indicesOf := map[string]valueSet{}, map[string]valueSet{} // The keys are the candidate groups.
+	principalsOf, indicesOf := map[contender]valueSet{}, map[contender]valueSet{}
 	expressions := strings.Split(index, ",")
 	for _, r := range rules {
 		if !mayMatch(r, p, expressions) {
@@ -47,22 +47,35 @@ func TagPage(rules []*cluster.Rule, switches wlm.Switches, p wlm.Principal, inde
 			continue
 		}
 
-		if principalsOf[r.WorkloadGroup] == nil {
-			principalsOf[r.WorkloadGroup] = valueSet{}
-			indicesOf[r.WorkloadGroup] = valueSet{}
+		c := contender{group: r.WorkloadGroup}
+		if switches.RuleMatch == wlm.MatchBestRule {
+			c.rule = r
 		}
-		maps.Copy(principalsOf[r.WorkloadGroup], who)
-		maps.Copy(indicesOf[r.WorkloadGroup], where)
+		if principalsOf[c] == nil {
+			principalsOf[c], indicesOf[c] = valueSet{}, valueSet{}
+		}
+		maps.Copy(principalsOf[c], who)
+		maps.Copy(indicesOf[c], where)
 	}
 
-	finalists := map[string]valueSet{}
-	for _, group := range highest(principalsOf, principals) {
-		finalists[group] = indicesOf[group]
+	finalists := map[contender]valueSet{}
+	for _, c := range highest(principalsOf, principals) {
+		finalists[c] = indicesOf[c]
 	}
-	if winners := highest(finalists, indices); len(winners) == 1 {
-		return winners[0]
+	winner := ""
+	for _, c := range highest(finalists, indices) {
+		if winner != "" && winner != c.group {
+			return ""
+		}
+		winner = c.group
 	}
-	return ""
+	return winner
+}
+
+// contender is what gets a score: all matching rules of a group together or, with [wlm.MatchBestRule], one rule.
+type contender struct {
+	group string
+	rule  *cluster.Rule
 }
 
 // mayMatch is a quick test that returns false only for a rule that cannot match the search under any switches.
@@ -148,16 +161,16 @@ func score(values valueSet, request map[string]float64) (sum float64, matches bo
 
 func javaLength(s string) float64 { return float64(len(utf16.Encode([]rune(s)))) }
 
-// highest returns the groups that no other group outscores, in any order.
-func highest(groups map[string]valueSet, request map[string]float64) (best []string) {
+// highest returns the contenders that no other one outscores, in any order.
+func highest(contenders map[contender]valueSet, request map[string]float64) (best []contender) {
 	top := 0.0
-	for _, values := range groups {
+	for _, values := range contenders {
 		sum, _ := score(values, request)
 		top = max(top, sum)
 	}
-	for group, values := range groups {
+	for c, values := range contenders {
 		if sum, _ := score(values, request); top-sum < 1e-6 {
-			best = append(best, group)
+			best = append(best, c)
 		}
 	}
 	return best

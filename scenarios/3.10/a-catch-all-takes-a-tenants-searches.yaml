@@ -16,5 +16,6 @@ steps:
 expect:
   - fails: acme_second.status == 429
 under:
+  3.11: [acme_second.status == 429]
   reviewed: [acme_second.status == 429]
   submitted: [acme_second.status == 429]

@@ -15,5 +15,6 @@ steps:
 expect:
   - fails: disabled.status == 429
 under:
+  3.11: [disabled.status == 429]
   reviewed: [disabled.status == 429]
   submitted: [disabled.status == 429]

@@ -12,5 +12,6 @@ steps:
 expect:
   - fails: crossed.status == 200
 under:
+  3.11: [crossed.status == 200]
   reviewed: [crossed.status == 200]
   submitted: [crossed.status == 200]

@@ -10,5 +10,6 @@ steps:
 expect:
   - fails: stranger.status == 200
 under:
+  3.11: [stranger.status == 200]
   reviewed: [stranger.status == 200]
   submitted: [stranger.status == 200]

@@ -13,5 +13,6 @@ steps:
 expect:
   - fails: disabled.status == 429
 under:
+  3.11: [disabled.status == 429]
   reviewed: [disabled.status == 429]
   submitted: [disabled.status == 429]

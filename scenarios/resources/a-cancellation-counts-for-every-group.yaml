@@ -11,5 +11,6 @@ expect:
 breaks:
   3.10: [stats_match]
 under:
+  3.11: [stats.d1.g.total_cancellations == 1]
   reviewed: [stats.d1.g.total_cancellations == 1]
   submitted: [stats.d1.g.total_cancellations == 1]

@@ -16,5 +16,6 @@ expect:
   - stats.d1.heavy.total_cancellations == 7
   - stats.d1.capped.total_cancellations == 1
 under:
+  3.11: [during == 200]
   reviewed: [during == 200]
   submitted: [during == 200]

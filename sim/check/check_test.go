@@ -16,7 +16,7 @@ import (
 // All returns the checks in the order of the invariants.
 func TestEveryInvariantHasACheck(t *testing.T) {
 	var names, invariants []scenario.Invariant
-	for _, c := range check.All(wlm.Switches{}) {
+	for _, c := range check.All(wlm.Switches{Queue: wlm.QueueWaits}) {
 		names = append(names, c.Name())
 	}
 	for _, m := range scenario.Invariants() {
@@ -51,7 +51,7 @@ func TestChecksWithoutTheirFactsAreNotChecked(t *testing.T) {
 
 func TestCompleteAddsTheInvariantsThatWereNotChecked(t *testing.T) {
 	settled := check.Result{Name: string(scenario.Settles), Verdict: check.Passed}
-	all := check.Complete([]check.Result{settled}, "why")
+	all := check.Complete(&wlm.Switches{Queue: wlm.QueueWaits}, []check.Result{settled}, "why")
 	require.Len(t, all, len(scenario.Invariants()))
 	verdicts := []check.Verdict{}
 	for i, m := range scenario.Invariants() {

@@ -16,21 +16,12 @@ import (
 // A wrapper around the limiter could count the permits exactly, but would need a lock. That lock would serialize
 // the limiter's calls, and so could hide its data races from the race detector.
 type limiterGrants struct {
-	model *model
+	judges
 	// clock counts the observed events. Unlike their timestamps, it gives all events a strict order.
 	clock   uint64
-	nodes   map[incarnation]*limiterNode
 	waiting map[limiterCaller]*limiterWait
 	// holders has the grants of each bucket that are certainly in use, by the name of their search.
 	holders map[bucket]map[string][]limiterjudge.Grant
-}
-
-// limiterNode has the judge of one process of a node, and tells it of the cluster states that the limiter can know
-// of, either from a search that requests a permit or as a cluster state listener.
-type limiterNode struct {
-	limiterjudge.Judge
-	newest uint64   // newest is the highest version that an event has named.
-	told   *version // told is the latest state that the judge has. It is nil if the node has no [Witness].
 }
 
 // limiterCaller identifies the searches of one name on one process of a node.
@@ -48,8 +39,7 @@ type limiterWait struct {
 
 func newLimiterGrants(m *model) *limiterGrants {
 	return &limiterGrants{
-		model:   m,
-		nodes:   map[incarnation]*limiterNode{},
+		judges:  newJudges(m),
 		waiting: map[limiterCaller]*limiterWait{},
 		holders: map[bucket]map[string][]limiterjudge.Grant{},
 	}
@@ -59,11 +49,8 @@ func newLimiterGrants(m *model) *limiterGrants {
 func (l *limiterGrants) observe(e *history.Event) {
 	l.clock++
 	switch probe.Step(e.Kind) {
-	case probe.ApplierPublished, probe.CoordinatorRead:
-		l.seeState(e)
-	case probe.ApplierNotified:
-		l.seeState(e)
-		entry(l.nodes, incarnationOf(e)).Notify(e.Version, e.At)
+	case probe.ApplierPublished, probe.ApplierNotified, probe.CoordinatorRead:
+		l.seeState(e, e.At)
 	case probe.AcquireBegin:
 		wait := entry(l.waiting, limiterCaller{incarnationOf(e), e.Search})
 		if wait.searches == 0 {
@@ -78,26 +65,6 @@ func (l *limiterGrants) observe(e *history.Event) {
 		if len(l.holders[b]) == 0 {
 			delete(l.holders, b)
 		}
-	}
-}
-
-// seeState tells the node's judge of the states up to the version in e.
-func (l *limiterGrants) seeState(e *history.Event) {
-	n := entry(l.nodes, incarnationOf(e))
-	n.newest = max(n.newest, e.Version)
-	if n.told != nil && n.told.Version() >= n.newest {
-		return
-	}
-
-	l.model.mu.Lock()
-	defer l.model.mu.Unlock()
-	if w := l.model.nodes[incarnationOf(e)]; w != nil && n.told == nil {
-		n.told = w.published
-		n.Publish(n.told.State, e.At)
-	}
-	for n.told != nil && n.told.next != nil && n.told.next.Version() <= n.newest {
-		n.told = n.told.next
-		n.Publish(n.told.State, e.At)
 	}
 }
 

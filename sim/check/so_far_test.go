@@ -13,7 +13,7 @@ import (
 )
 
 func TestStoppedRunKeepsViolationsAndPassesNothing(t *testing.T) {
-	set := check.NewSet(wlm.Switches{})
+	set := check.NewSet(wlm.Switches{Queue: wlm.QueueWaits})
 	// At the end of a run, a search without a response would violate one_outcome.
 	set.Observe(history.Event{Kind: history.RequestSent, Node: "m1", Search: "open"})
 	set.Observe(history.Event{Kind: history.ReplicaEvent, Node: "m1", Detail: rarepath.Diverged})

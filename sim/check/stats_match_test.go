@@ -1,7 +1,9 @@
 package check_test
 
 import (
+	"cmp"
 	"reflect"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -9,6 +11,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/internal/groupstats"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/wlm"
@@ -16,17 +19,9 @@ import (
 
 // A counter that the check does not compare could have any value.
 func TestStatsMatchComparesEveryCounter(t *testing.T) {
-	for field := range reflect.TypeFor[wlm.GroupStats]().Fields() {
-		counter := field.Tag.Get("stats")
-		if counter == "" {
-			continue
-		}
-		stats := wlm.GroupStats{ID: cluster.DefaultGroupID}
-		value := reflect.ValueOf(&stats).Elem().FieldByIndex(field.Index)
-		if value.Kind() == reflect.Pointer {
-			value.Set(reflect.New(field.Type.Elem()))
-		}
-		reflect.Indirect(value).SetUint(7)
+	for _, c := range groupstats.Of(wlm.GroupStats{}) {
+		counter, stats := c.Name, wlm.GroupStats{ID: cluster.DefaultGroupID}
+		setCounter(reflect.ValueOf(&stats).Elem(), counter, 7)
 
 		set := check.NewSet(wlm.Switches{}, scenario.StatsMatch)
 		set.Witness("m1", 1)
@@ -84,5 +79,23 @@ func TestOnlyCancellationsOfTheSamePassExcuseACount(t *testing.T) {
 		}
 		r := set.Finish(facts(countersOf(0, 0, 0, wlm.GroupStats{ID: g, Cancellations: row.counted})))[0]
 		require.Equal(t, row.want, r.Verdict, "%s: %s", row.name, r.Message)
+	}
+}
+
+// setCounter sets a counter such as "total_throttled" or "queue.current" in a struct.
+func setCounter(stats reflect.Value, name string, n uint64) {
+	key, rest, isNested := strings.Cut(name, ".")
+	for field, value := range stats.Fields() {
+		if cmp.Or(field.Tag.Get("stats"), field.Tag.Get("json")) != key {
+			continue
+		}
+		if value.Kind() == reflect.Pointer {
+			value.Set(reflect.New(field.Type.Elem()))
+		}
+		if isNested {
+			setCounter(value.Elem(), rest, n)
+		} else {
+			reflect.Indirect(value).SetUint(n)
+		}
 	}
 }

@@ -30,6 +30,7 @@ var implemented = vocabulary{
 		"settings.search.cancel_after_time_interval", "settings.search.default_search_timeout",
 		"settings.search.max_buckets", "settings.search.max_concurrent_shard_requests",
 		"throttling", "throttling.attribute", "throttling.by", "throttling.node_limit", "throttling.shared_limit",
+		"queue", "queue.size_per_bucket",
 	},
 	attributes: []cluster.Attribute{cluster.ByGroup, cluster.ByUsername, cluster.ByRole},
 }
@@ -39,6 +40,7 @@ var implemented = vocabulary{
 var readsSettings = []scenario.Invariant{
 	scenario.PermitsBounded, scenario.PermitsRequired, scenario.RejectionJustified, scenario.BucketsDistinct,
 	scenario.AdmissionMatches, scenario.GrantsMatch, scenario.StatsMatch,
+	scenario.QueueBounded, scenario.QueueOrdered, scenario.QueueMoves,
 }
 
 // lacks returns a phrase such as "the field throttling.burst" if g has a field or an attribute that v does not list.

@@ -26,12 +26,13 @@ const examplesDir = "scenarios"
 // firstExamples is printed after the list of examples on a terminal, where only the end of the long list stays
 // visible. scenarios/README.md begins with the same files.
 const firstExamples = `
-Start with these five, in order. "wlmsim examples scenarios" writes them out.
+Start with these six, in order. "wlmsim examples scenarios" writes them out.
   1. throttle/each-user-has-a-bucket.yaml
   2. lag/the-limit-holds-before-the-counters-exist.yaml
   3. explore/the-registration-lag.yaml
   4. partition/a-minority-keeps-the-old-limit.yaml
   5. load/a-noisy-neighbour-stays-outside.yaml
+  6. 3.11/searches-wait-in-a-queue.yaml
 `
 
 func newExamples(s streams) *cobra.Command {

@@ -13,6 +13,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/internal/live"
+	"github.com/wlmsim/wlmsim/wlm"
 )
 
 // resumeStored decides which nodes to start when --data-dir already holds a cluster. By default, all
@@ -110,4 +111,27 @@ func describePlaces(places []live.Place) string {
 	}
 	slices.Sort(texts)
 	return strings.Join(texts, ", ")
+}
+
+// refuseStoredQueues returns an error if a restarted cluster has a group with a request queue, but its profile has none.
+// Searches would otherwise get 429 where their users expect them to wait.
+func refuseStoredQueues(ctx context.Context, c *live.Cluster, o *live.Options) error {
+	if o.Node.Profile.Switches.CheckQueue() == nil {
+		return nil
+	}
+	controller, err := c.Control()
+	if err != nil {
+		return err
+	}
+	for _, g := range controller.Status(ctx).Newest().Groups {
+		if g.Queue > 0 {
+			return errStoredQueue(g.Name, o.DataDir)
+		}
+	}
+	return nil
+}
+
+func errStoredQueue(group, dir string) error {
+	return usageError{fmt.Errorf("group %q in %s has a request queue, which these nodes cannot have: "+
+		"start with --profile %s, under which you can also remove the queue", group, dir, wlm.Profile311)}
 }

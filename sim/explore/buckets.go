@@ -66,7 +66,7 @@ func (l *bucketLabels) suffix(e *event) string {
 	switch probe.Step(e.Kind) {
 	case probe.AcquireBegin, probe.SharedAsk:
 		return fmt.Sprintf(" (bucket %d: %s)", number, l.describe(e))
-	case probe.AcquireLook, probe.Acquired, probe.Rejected, probe.Observed, probe.Released,
+	case probe.AcquireLook, probe.Acquired, probe.Rejected, probe.Observed, probe.Released, probe.Queued, probe.Dequeued,
 		probe.SharedGrant, probe.SharedAnswered, probe.SharedReturn:
 		return fmt.Sprintf(" (bucket %d)", number)
 	}

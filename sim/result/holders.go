@@ -2,7 +2,7 @@ package result
 
 import "github.com/wlmsim/wlmsim/cluster"
 
-// Explanation describes one cause of 429s over a whole run. It either describes a full search pool, or sums the
+// Explanation describes one cause of 429s or of waits over a whole run. It either describes a full search pool, or sums the
 // [FullBucket] entries of all periods that differ only in their numbers.
 type Explanation struct {
 	From        float64 `json:"from"` // start of the first period covered
@@ -11,6 +11,9 @@ type Explanation struct {
 	Description string  `json:"description"`
 	// Rejected counts the attempts that got a 429 from the full pool. Throttled is then 0.
 	Rejected int `json:"rejected,omitempty"`
+	// Queued counts the attempts that found a full bucket, and waited in its request queue instead of getting 429.
+	// Throttled is then 0, and the times below are those at which the waits began.
+	Queued int `json:"queued,omitempty"`
 	// Until is the time of the last 429 if that was after To, and otherwise 0. A 429 can come after To because a
 	// search counts for the period in which it was first sent, even if it is retried or delayed beyond that period.
 	Until float64 `json:"until,omitempty"`
@@ -33,7 +36,7 @@ type FullBucket struct {
 	Description string            `json:"description"` // a description of the limit and the largest holder
 	Group       string            `json:"group"`
 	By          cluster.Attribute `json:"by"`
-	Cause       string            `json:"cause"`     // node_limit, shared_limit or owner_unavailable
+	Cause       string            `json:"cause"`     // node_limit, queue_full, shared_limit or owner_unavailable
 	Throttled   int               `json:"throttled"` // throttled attempts, including those that were retried
 	// Inspected is the number of 429s at which the waits, the principal and the owner's state were looked up. If
 	// it is less than Throttled, those values come from a sample.

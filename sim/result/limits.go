@@ -31,7 +31,7 @@ func LimitInForce(switches *wlm.Switches, g *cluster.Group, on wlm.Conditions) (
 	if err != nil {
 		return GroupLimit{}, false
 	}
-	limit := GroupLimit{Group: g.ID, By: applied.By, Monitored: applied.Monitored}
+	limit := GroupLimit{Group: g.ID, By: applied.By, Monitored: applied.Monitored, Queue: applied.Queue}
 	throttlekey.Copy(
 		throttlekey.Fields(&limit.NodeLimit, &limit.SharedLimit),
 		throttlekey.Fields(applied.NodeLimit, applied.SharedLimit),

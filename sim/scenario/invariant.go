@@ -1,5 +1,11 @@
 package scenario
 
+import (
+	"slices"
+
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
 // Invariant names a correctness property that is checked automatically in every run.
 type Invariant string
 
@@ -27,7 +33,15 @@ const (
 	MultiSearchOnce      Invariant = "multi_search_once"
 	StatesImmutable      Invariant = "states_immutable"
 	ClientsIsolated      Invariant = "clients_isolated"
+	QueueBounded         Invariant = "queue_bounded"
+	QueueOrdered         Invariant = "queue_ordered"
+	QueueMoves           Invariant = "queue_moves"
 )
+
+// NeedsQueue reports whether the invariant is about request queues. A result lists it only if the nodes can have them.
+func (i Invariant) NeedsQueue() bool {
+	return i == QueueBounded || i == QueueOrdered || i == QueueMoves
+}
 
 // Meaning is an invariant with its description.
 type Meaning struct {
@@ -43,7 +57,7 @@ func Invariants() []Meaning {
 			"more permits are acquired than the limit allows"},
 		{PermitsReturn, "when no search is running, no permit is held, and no permit was released twice",
 			"a permit is leaked or released twice"},
-		{PermitsRequired, "a search in a limited group acquires a permit or is throttled",
+		{PermitsRequired, "a search in a limited group acquires a permit or is throttled, unless its request queue is dissolved",
 			"a search runs without a required permit"},
 		{RejectionJustified, "a search is throttled only if its bucket is full",
 			"a search is throttled while permits are free"},
@@ -83,5 +97,16 @@ func Invariants() []Meaning {
 			"a published cluster state is modified"},
 		{ClientsIsolated, "a request is interrupted only by its own client, its own limits or a fault, and its response has only what it asked for",
 			"a request is cancelled along with another, or gets another's response"},
+		{QueueBounded, "a request queue stays within its size, turns searches away only when it is full, and grants permits under the published limit",
+			"a request queue ignores its size or the limit"},
+		{QueueOrdered, "waiting searches get permits oldest first, and only a search that has read a higher limit passes them",
+			"a waiting search is overtaken"},
+		{QueueMoves, "no search waits beside a free permit, except in a registration lag until the next sweep",
+			"a search waits although a permit is free"},
 	}
+}
+
+// InvariantsUnder returns the [Invariants] that a result lists if the nodes have the given switches.
+func InvariantsUnder(s *wlm.Switches) []Meaning {
+	return slices.DeleteFunc(Invariants(), func(m Meaning) bool { return m.Invariant.NeedsQueue() && s.Queue != wlm.QueueWaits })
 }

@@ -50,7 +50,7 @@ func (f *File) StaticWarnings() []Warning {
 		}
 	}
 	warnings = slices.Concat(warnings, f.ruleWarnings(state), f.remoteWarnings(), f.stepWarnings(), f.traceWarnings(),
-		f.unmatchedRules(), f.unmatchedPatterns(), f.missingPrincipals(), f.unchargedOwners())
+		f.unmatchedRules(), f.unmatchedPatterns(), f.missingPrincipals(), f.unchargedOwners(), f.idleQueues())
 	slices.SortStableFunc(warnings, func(a, b Warning) int { return comparePlaces(ValidationError(a), ValidationError(b)) })
 	return warnings
 }

@@ -1,5 +1,6 @@
 // Package limiterjudge decides whether a test's own [wlm.Limiter] was right to grant a permit, to deny one, or to let
-// a search wait. The invariants of simtest.Run and simtest.Node use it, and so does simtest.TestLimiter.
+// a search wait. The invariants of simtest.Run and simtest.Node use it, and so does simtest.TestLimiter. With
+// [Judge.RequestQueue], it judges the waits in a node's own request queues in the same way.
 //
 // A [Judge] follows the limiter of one process of a node. Tell it what has happened, and then ask:
 //

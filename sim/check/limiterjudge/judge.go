@@ -30,11 +30,16 @@ type Judge struct {
 	// Orphans counts, by the ID of their group, the permits that earlier processes of the node held when they
 	// crashed. A limiter with a store outside the node may count them until their leases expire.
 	Orphans map[string]int
+	// RequestQueue says that the calls are waits in the node's own request queue. A waiter must then follow the
+	// published limit, whether that is higher or lower than its own; see queue.go.
+	RequestQueue bool
 
 	updates []update
 	buckets map[uint64]*bucket
 	// raisesWaiters is true once a search has got a permit that only a raised limit allowed.
 	raisesWaiters bool
+	// sweepEvery is the longest interval between two sweeps of the request queues that any state has had.
+	sweepEvery time.Duration
 
 	// These fields are derived from the calls by [Judge.index].
 	indexed      bool
@@ -79,6 +84,7 @@ type bucket struct {
 // Publish records that searches can read a state from now on. The versions must increase.
 func (j *Judge) Publish(state *cluster.State, at time.Duration) {
 	j.updates = append(j.updates, update{state, at, Never})
+	j.sweepEvery = max(j.sweepEvery, state.EnforcementInterval())
 }
 
 // Notify records that all listeners have seen the published states up to a version.

@@ -127,6 +127,9 @@ func (b *bucket) appendFull(full []period, during period, limit int, late time.D
 
 // ceilings returns the call's own limit, and each lower one that the limiter may apply to the call.
 func (j *Judge) ceilings(c Call, late time.Duration) []ceiling {
+	if j.RequestQueue {
+		return j.ceilingsInQueue(c)
+	}
 	all := []ceiling{{period{0, Never}, c.Limit}}
 	add := func(from, to time.Duration, limit int) {
 		if limit < c.Limit && to > c.Began {

@@ -7,8 +7,8 @@ import (
 
 // CheckProfile returns [scenario.ValidationErrors] with an error for each initial group that the file's profile and
 // switches reject, so that no engine could set up its cluster. The parser cannot check this, because a flag may
-// choose another profile; see [scenario.File.For]. The groups of steps are not checked, since a step may expect its
-// 400.
+// choose another profile; see [scenario.File.For]. The groups of steps are checked only for a request queue, since a
+// step may expect its 400.
 func CheckProfile(f *scenario.File) error {
 	switches, err := f.NodeSwitches()
 	if err != nil {
@@ -19,6 +19,9 @@ func CheckProfile(f *scenario.File) error {
 
 // CheckGroups is [CheckProfile] for nodes with the given switches. f must have its defaults filled in.
 func CheckGroups(f *scenario.File, switches wlm.Switches) error {
+	if err := f.RefuseQueues(switches.CheckQueue()); err != nil {
+		return err
+	}
 	var rejected scenario.ValidationErrors
 	check := func(path string, groups []scenario.Group) {
 		for _, g := range groups {

@@ -39,11 +39,11 @@ func (e Engine) Check(f *scenario.File, obstacle func(Key) string) error {
 	return errs
 }
 
-// requestsNothing reports whether a key is an empty list or mapping. Such a key need not be
+// requestsNothing reports whether a key is an empty list or mapping, or "queue: none". Such a key need not be
 // rejected, because an engine that lacks the feature already behaves that way.
 func requestsNothing(k Key) bool {
 	isCollection := k.Value.Kind() == reflect.Slice || k.Value.Kind() == reflect.Map
-	return isCollection && k.Value.Len() == 0
+	return (isCollection && k.Value.Len() == 0) || k.Value.Equal(reflect.ValueOf(scenario.NoQueue))
 }
 
 // items returns a key for each item of a list, or else k itself.

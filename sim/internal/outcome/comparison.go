@@ -28,7 +28,7 @@ type Row struct {
 	Of func(runs ...result.Searches) string
 }
 
-// Compared returns the rows of a comparison of runs, in order: all counts, causes and latencies.
+// Compared returns the rows of a comparison of runs, in order: all counts, causes, latencies and waits.
 func Compared(formatTime func(ms float64) string) (rows []Row) {
 	count := func(prefix string, m Metric) {
 		rows = append(rows, Row{m.Name, prefix + m.Label, func(runs ...result.Searches) string {
@@ -52,6 +52,7 @@ func Compared(formatTime func(ms float64) string) (rows []Row) {
 	for _, l := range Latencies() {
 		rows = append(rows, Row{l.Name, l.Name, func(runs ...result.Searches) string { return l.Range(runs, formatTime) }})
 	}
+	rows = append(rows, WaitRows(formatTime)...)
 	return append(rows, Row{SlowestError, "slowest error", func(runs ...result.Searches) string {
 		var times []float64
 		for _, s := range runs {
@@ -61,6 +62,23 @@ func Compared(formatTime func(ms float64) string) (rows []Row) {
 		}
 		return timeRange(times, formatTime)
 	}})
+}
+
+// These are the names of the [WaitRows] that a table of searches has too.
+const (
+	Queued  = "queued"
+	P95Wait = "p95_wait"
+)
+
+// WaitRows returns the rows about the attempts that have waited in a request queue.
+func WaitRows(formatTime func(ms float64) string) []Row {
+	rows := []Row{{Queued, "queued", func(runs ...result.Searches) string { return strconv.Itoa(result.Together(runs).Queued) }}}
+	for _, l := range Latencies() {
+		rows = append(rows, Row{l.Name + "_wait", l.Name + " wait", func(runs ...result.Searches) string {
+			return l.rangeOf(runs, func(s *result.Searches) *result.LatencyMS { return s.Wait }, formatTime)
+		}})
+	}
+	return rows
 }
 
 // Cell returns the row's value for some runs. The function of selects the searches of a run, such as those of one
@@ -97,10 +115,14 @@ func (m Metric) Percent(c Counts) string {
 // Range formats the range of the statistic over several runs, as in "20 ms to 25 ms". If all runs agree,
 // it returns a single value.
 func (l Latency) Range(runs []result.Searches, format func(ms float64) string) string {
+	return l.rangeOf(runs, func(s *result.Searches) *result.LatencyMS { return s.Latency }, format)
+}
+
+func (l Latency) rangeOf(runs []result.Searches, summaryOf func(*result.Searches) *result.LatencyMS, format func(ms float64) string) string {
 	var times []float64
-	for _, s := range runs {
-		if s.Latency != nil {
-			times = append(times, l.Of(s.Latency))
+	for i := range runs {
+		if summary := summaryOf(&runs[i]); summary != nil {
+			times = append(times, l.Of(summary))
 		}
 	}
 	return timeRange(times, format)

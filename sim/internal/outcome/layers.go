@@ -6,7 +6,7 @@ package outcome
 func (c Counts) Layers() []Metric {
 	m := &Metrics
 	causes := map[string][]Metric{
-		m.Throttled.Name: {m.NodeLimit, m.SharedLimit, m.OwnerUnavailable},
+		m.Throttled.Name: {m.NodeLimit, m.QueueFull, m.SharedLimit, m.OwnerUnavailable},
 		m.Rejected.Name:  {m.ResourceLimit, m.FullPool},
 	}
 	var all []Metric

@@ -7,7 +7,8 @@ import "slices"
 var names = [numOutcomes]string{
 	Partial: "partial", PartialTimedOut: "partial", TimedOut: "only_timed_out", Cancelled: "gave_up",
 	Throttled: "throttled", NodeLimit: "node_limit", SharedLimit: "shared_limit", OwnerUnavailable: "owner_unavailable",
-	Rejected: "rejected", Contended: "resource_limit", ShardContended: "resource_limit", FullPool: "full_pool",
+	QueueFull: "queue_full",
+	Rejected:  "rejected", Contended: "resource_limit", ShardContended: "resource_limit", FullPool: "full_pool",
 	Failed: "status_other", NoResponse: "status_other", Status400: "status_other", Status403: "status_other",
 	Status404: "status_other", Status500: "status_other", Status503: "status_other",
 	InFlight: "in_flight",

@@ -46,8 +46,14 @@ func (p *printer) causesOf429s(r *result.Result) {
 		fmt.Fprintf(p, "  %s  %s\n", columns.Pad(labels[i], width), lines)
 	}
 	if omitted != nil {
-		fmt.Fprintf(p, "  and %s got 429 for %s; --verbose shows all\n",
-			english.Count(count429s(omitted...), "more "+noun), english.Count(len(omitted), "other reason"))
+		n, verb := count429s(omitted...), "got 429"
+		for _, e := range omitted {
+			if e.Queued > 0 {
+				n, verb = n+e.Queued, "waited or got 429"
+			}
+		}
+		fmt.Fprintf(p, "  and %s %s for %s; --verbose shows all\n",
+			english.Count(n, "more "+noun), verb, english.Count(len(omitted), "other reason"))
 	}
 	if exceedsTable {
 		p.explain(aboutAttempts)
@@ -81,6 +87,8 @@ func causeText(e result.Explanation, noun string) string {
 	// Omit a count of 0. A full search pool may have caused only partial results, and no 429.
 	if n := count429s(e); n > 0 {
 		lead = append(lead, english.Count(n, noun)+" got 429")
+	} else if e.Queued > 0 {
+		lead = append(lead, english.Count(e.Queued, noun)+" waited in a request queue")
 	}
 	switch {
 	case e.Intermittent && e.After != "":

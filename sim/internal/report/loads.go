@@ -148,7 +148,7 @@ func hasOneExplainedCause(r *result.Result) bool {
 	counts := countsOfLoads(r)
 	all, c := outcome.Metrics.Status429.Of(counts), counts.Causes()
 	explained := count429s(Explanations(r)...) >= all+counts.Retried429
-	return explained && slices.Contains([]int{c.NodeLimit, c.SharedLimit, c.OwnerUnavailable, c.FullPool}, all)
+	return explained && slices.Contains([]int{c.NodeLimit, c.QueueFull, c.SharedLimit, c.OwnerUnavailable, c.FullPool}, all)
 }
 
 // causeLines returns a line that splits a load's 429s by cause, and another for its errors. A line is left out if

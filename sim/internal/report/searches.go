@@ -25,7 +25,7 @@ type searchColumns []searchColumn
 const ofWhich = "of which "
 
 // columnsFor returns the columns for a table of searches: a count for each outcome that occurs, the percentage
-// throttled, and the latencies. Each element of rows has the searches of one table row, with one item for each run.
+// throttled, the latencies, and any waits. Each element of rows has the searches of one table row, with one item for each run.
 func columnsFor(rows ...[]result.Searches) (all searchColumns) {
 	m := &outcome.Metrics
 	searches := slices.Concat(rows...)
@@ -38,6 +38,11 @@ func columnsFor(rows ...[]result.Searches) (all searchColumns) {
 	}
 	for _, l := range outcome.TableLatencies(searches) {
 		all = append(all, latencyColumn(l))
+	}
+	for _, row := range outcome.WaitRows(latencyText) {
+		if (row.Name == outcome.Queued || row.Name == outcome.P95Wait) && !outcome.IsBlank(row.Of(searches...)) {
+			all = append(all, searchColumn{row.Label, row.Of})
+		}
 	}
 	return all
 }
@@ -150,6 +155,9 @@ func searches(s result.Searches) string {
 	})
 	if len(troubled) > 0 {
 		text += ", " + c.List(troubled)
+	}
+	if s.Queued > 0 {
+		text += fmt.Sprintf(", %d queued", s.Queued)
 	}
 	if c.Retried429 > 0 { // The column's label starts with "429", and "6 429" would read as one number.
 		text += ", " + english.Count(c.Retried429, "backoff") + " after a 429"

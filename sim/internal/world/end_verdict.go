@@ -41,7 +41,7 @@ func (w *world) judge(r *result.Result, facts finalFacts) {
 
 // judgeInvariants returns the verdict of each invariant, over all clusters. The history must have ended.
 func (w *world) judgeInvariants(facts finalFacts) []check.Result {
-	checks := check.Complete(w.local.checks.Finish(facts[w.local]), "the run recorded nothing")
+	checks := check.Complete(&w.switches, w.local.checks.Finish(facts[w.local]), "the run recorded nothing")
 	w.judgeRemotes(checks, facts)
 	if w.options.Plugin != nil {
 		for sc := range facts {

@@ -16,12 +16,14 @@ import (
 // A counter that is declared but never incremented is 0 everywhere.
 func TestEachCounterRisesInARun(t *testing.T) {
 	r := requirePassed(t, `
+profile: "3.11"
 cluster:
   processors: 4
   data: 1
   indices: {logs: {takes: 2s}, costly: {takes: 30s, cpu: 1}}
 groups:
   limited: {node_limit: 1, shared_limit: 1}
+  queued: {node_limit: 1, queue: 1}
   watched: {node_limit: 1, resiliency_mode: monitor}
   near: {resource_limits: {cpu: 0.6}}
   over: {resource_limits: {cpu: 0.2}}
@@ -31,6 +33,10 @@ steps:
   - {at: 1200ms, search: throttled, group: limited, index: logs, via: d1, expect: 429}
   - {at: 1300ms, search: within, group: watched, index: logs, via: d1, expect: 200}
   - {at: 1400ms, search: beyond, group: watched, index: logs, via: d1, expect: 200}
+  - {at: 1500ms, search: holder, group: queued, index: logs, via: d1, takes: 1s, expect: 200}
+  - {at: 1600ms, search: waiter, group: queued, index: logs, via: d1, takes: 1s, expect: 200}
+  - {at: 1700ms, search: excess, group: queued, index: logs, via: d1, expect: 429}
+  - {at: 1800ms, expect: stats.queued.queue.current == 1}
   - {at: 5s, search: cancelled, group: over, index: costly, via: d1, expect: 500}
   - {at: 10s, search: first, group: near, index: costly, via: d1, takes: 4s, expect: 200}
   - {at: 10s, search: second, group: near, index: costly, via: d1, takes: 4s, expect: 200}
@@ -45,6 +51,9 @@ steps:
 		values[counter.Name] = counter.Value
 	}
 	for _, counter := range groupstats.Of(wlm.GroupStats{}) {
+		if counter.Name == "queue.current" { // This is a gauge, which a step has read.
+			continue
+		}
 		require.NotZero(t, values[counter.Name],
 			"nothing raised %s: raise it in package wlm, or add a step to this test if it needs other traffic", counter.Name)
 	}

@@ -164,7 +164,7 @@ func (w *world) judgeRemotes(invariants []check.Result, facts finalFacts) {
 		return
 	}
 	for _, r := range w.remotes {
-		for i, c := range check.Complete(r.checks.Finish(facts[r]), "") {
+		for i, c := range check.Complete(&w.switches, r.checks.Finish(facts[r]), "") {
 			// The invariant principal_stays says that users' names never leave their node. It is
 			// "not checked" in a remote cluster where no user searched, and that must not replace
 			// the local verdict.

@@ -48,7 +48,7 @@ func (a Answer) whyAbsent(field string) string {
 		return ""
 	case a.Status == 0:
 		return fmt.Sprintf("has no response (%s)", a.Error.Reason)
-	case field == "permit", a.Status == http.StatusOK:
+	case field == "permit", field == "waited", a.Status == http.StatusOK:
 		return ""
 	}
 	return fmt.Sprintf("got an error with status %d, which has no %s", a.Status, field)

@@ -30,7 +30,9 @@ type SearchAnswer struct {
 	Answer
 	// Permit is true if the search acquired a throttle permit and succeeded. A failed search does not report its
 	// permit.
-	Permit   bool            `expr:"permit"`
+	Permit bool `expr:"permit"`
+	// Waited is how long the search waited in a request queue, whether or not it succeeded afterwards.
+	Waited   time.Duration   `expr:"waited"`
 	TimedOut bool            `expr:"timed_out"`
 	Shards   ShardsSummary   `expr:"shards"`
 	Clusters ClustersSummary `expr:"clusters"`

@@ -150,7 +150,19 @@ func (p *Program) formatFor(n *ast.BinaryNode) func(any) string {
 			return formatPercentage
 		}
 	}
+	if n.Operator == "==" {
+		return formatUnrounded
+	}
 	return formatValue
+}
+
+// formatUnrounded is like [formatValue], but does not round a duration. A test for equality could otherwise fail with
+// "is 1s, expected 1s".
+func formatUnrounded(v any) string {
+	if d, ok := v.(time.Duration); ok {
+		return d.String()
+	}
+	return formatValue(v)
 }
 
 // formatPercentage is like [formatValue], but writes a number, or those of a list, in percent.

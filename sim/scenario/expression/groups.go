@@ -24,6 +24,7 @@ type groupState struct {
 	NodeLimit   int    `expr:"node_limit"`   // 0 if the group has no such limit
 	SharedLimit int    `expr:"shared_limit"` // 0 if the group has no such limit
 	By          string `expr:"by"`           // "group" if the whole group shares one bucket, or has no limit
+	Queue       int    `expr:"queue"`        // the size of the request queue, or 0 if the group has none
 }
 
 // groupState is the function that an expression calls under the name [groupVar]. It returns a group's throttling
@@ -39,7 +40,7 @@ func (e Env) groupState(node, name string) (groupState, error) {
 	if group == nil {
 		return groupState{}, Absent{"node " + node + " has no group " + name}
 	}
-	s := groupState{By: string(cluster.ByGroup)}
+	s := groupState{By: string(cluster.ByGroup), Queue: group.Queue.Size()}
 	throttlekey.Copy(throttlekey.Fields(&s.NodeLimit, &s.SharedLimit), throttlekey.Fields(group.Throttling.Limits()), throttlekey.Same)
 	if group.Throttling != nil {
 		s.By = string(group.Throttling.Dimension())

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/expr-lang/expr/ast"
+
+	"github.com/wlmsim/wlmsim/internal/groupstats"
 )
 
 // mistake describes a part of an expression that cannot test what its author meant, such as
@@ -148,7 +150,14 @@ func (in *inspector) field(n *ast.MemberNode) {
 		in.successReads[id.Value]--
 	}
 	in.guards.addField(n, in.observedErrors)
-	if call, ok := n.Node.(*ast.CallNode); ok && in.rewritten[call] {
+
+	// A counter of the request queue is a field of a field. Its name has both, as in package groupstats.
+	owner := n.Node
+	if queue, ok := owner.(*ast.MemberNode); ok && queue.Type() == reflect.TypeFor[QueueStats]() {
+		owner, field = queue.Node, groupstats.Queue+"."+field
+		in.fields[field] = true
+	}
+	if call, ok := owner.(*ast.CallNode); ok && in.rewritten[call] && field != groupstats.Queue {
 		metric := Metric{Word: metricRootOf(call.Callee), Field: field}
 		for _, argument := range call.Arguments {
 			name, literal := argument.(*ast.StringNode)

@@ -45,6 +45,11 @@ type LoadAnswer struct {
 	// TimedOut counts the served searches whose response has timed_out: true.
 	TimedOut int `expr:"timed_out"`
 
+	// Queued counts the finished attempts that have waited in a request queue, however their waits ended.
+	Queued int `expr:"queued"`
+	// Wait summarizes the waits of those attempts. It is zero if there are none.
+	Wait Latency `expr:"wait"`
+
 	// selection lets the methods From, Until and During recompute these counts for a shorter
 	// period. It is nil unless this value was created to evaluate an expression.
 	selection *selection `expr:"-"`

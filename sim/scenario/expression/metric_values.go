@@ -14,6 +14,20 @@ type Stats struct {
 	// TotalWouldThrottle counts the searches that exceeded a limit but ran because of monitor mode.
 	// It is 0 if the simulated OpenSearch version has no such counter.
 	TotalWouldThrottle int `expr:"total_would_throttle"`
+	// Queue is zero if the simulated OpenSearch version has no request queue.
+	Queue QueueStats `expr:"queue"`
+}
+
+// QueueStats are OpenSearch's counters of a group's request queue.
+type QueueStats struct {
+	// Current counts the searches that wait now.
+	Current int `expr:"current"`
+	// Rejections counts the 429s of a full queue, which total_throttled includes.
+	Rejections int `expr:"rejections"`
+	// Completions counts the waits that have ended, in any way.
+	Completions int `expr:"completions"`
+	// WaitMillis is the sum of those waits, in milliseconds.
+	WaitMillis int `expr:"wait_time_in_millis"`
 }
 
 // StatsOf converts a workload group's counters to the type that expressions read.

@@ -274,8 +274,8 @@ func (r *resolver) Visit(node *ast.Node) {
 		n.Value = unescapeTokens(n.Value)
 		r.identifier(node, n)
 	case *ast.MemberNode:
-		// Accept "median" as another name for p50, in both of a load's latency summaries.
-		if of := fieldName(n.Node); fieldName(n) == "median" && (of == "latency" || of == "latency_all") {
+		// Accept "median" as another name for p50, in each of a load's summaries.
+		if fieldName(n) == "median" && slices.Contains(summaries, fieldName(n.Node)) {
 			ast.Patch(&n.Property, &ast.StringNode{Value: "p50"})
 		}
 		r.path(node, n)

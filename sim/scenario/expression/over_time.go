@@ -13,7 +13,9 @@ import (
 
 var (
 	// drainingGauges are the fields that return to 0 when the searches have ended.
-	drainingGauges = []string{"held", "buckets", "shared", "in_flight"}
+	drainingGauges = []string{"held", "buckets", "shared", "in_flight", "current"}
+	// summaries are the fields of a load that have a [Latency].
+	summaries = []string{"latency", "latency_all", "wait"}
 	// latencyStatistics are the fields of a [Latency] that can fall.
 	latencyStatistics = []string{"mean", "p50", "p90", "p95", "p99"}
 )
@@ -84,7 +86,7 @@ func (in *inspector) noteChanges(node ast.Node) {
 		}
 		field := fieldName(n)
 		in.canFall = in.canFall || isShare(field) || slices.Contains(drainingGauges, field) || slices.Contains(latencyStatistics, field)
-		in.readsHistory = in.readsHistory || field == "latency" || field == "latency_all" || lazyPeriodMethods[field] != nil
+		in.readsHistory = in.readsHistory || slices.Contains(summaries, field) || lazyPeriodMethods[field] != nil
 	case *ast.BinaryNode:
 		isFixed := in.operands[n.Right].constant || isDurationLiteral(n.Right)
 		in.canFall = in.canFall || (!isFixed && (n.Operator == "-" || n.Operator == "/"))

@@ -76,9 +76,9 @@ func runScenario(t *testing.T, path, profile string, set ...string) *result.Resu
 
 // profilesOf returns the profiles to test a file under. It omits the file's own, which make run covers.
 // Without WLMSIM_SOAK, it also omits those for which the file has no separate expectations. A file with a
-// shared_limit gets none, because the pre-release profiles lack that setting.
+// shared_limit or a queue gets none, because the older profiles lack those settings.
 func profilesOf(f *scenario.File) []string {
-	if slices.ContainsFunc(f.Groups, func(g scenario.Group) bool { return g.SharedLimit > 0 }) {
+	if f.HasQueue() || slices.ContainsFunc(f.Groups, func(g scenario.Group) bool { return g.SharedLimit > 0 }) {
 		return nil
 	}
 	return slices.DeleteFunc(wlm.ProfileNames(), func(profile string) bool {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/internal/throttleby"
 	"github.com/wlmsim/wlmsim/sim/internal/live/control"
 	"github.com/wlmsim/wlmsim/sim/internal/player/load"
@@ -49,7 +50,7 @@ type BurstResult struct {
 	control.Searches
 	Failure string `json:"failure,omitempty"` // the reason of one failed search, or else of a rejected or partial one
 	Warning string `json:"warning,omitempty"` // why no limit was enforced, or that of the wrong group
-	Note    string `json:"note,omitempty"`    // how a burst that was not throttled compares with its limit
+	Note    string `json:"note,omitempty"`    // the burst's waits, or else how a burst without a 429 compares with its limit
 
 	// Injected describes an injected failure (see /_wlmsim/throttle) that was active when the burst began. It is
 	// read at the start because it may be limited to a number of searches, which the burst can use up.
@@ -121,9 +122,12 @@ func (s *server) sendBurst(r *http.Request, b Burst, progress func(any)) (any, e
 
 	notEnforced := control.NotEnforced(node.Report, group)
 	misassigned := whyMisassigned(after, m.ID)
+	waits := describeWaits(replies)
 	switch limit := int64(group.NodeLimit + group.SharedLimit); {
 	case misassigned != "":
 		result.Warning = strings.Join(append(notEnforced, misassigned), "; ")
+	case waits != "":
+		result.Note = waits
 	case result.Throttled > 0:
 	case notEnforced != nil:
 		result.Warning = strings.Join(notEnforced, "; ")
@@ -140,6 +144,27 @@ func (s *server) sendBurst(r *http.Request, b Burst, progress func(any)) (any, e
 		result.Warning = whyUnlimited("burst", principalOf(b.User, b.Role), group, s.Switches)
 	}
 	return burstResponse{result, result.Searches.String()}, nil
+}
+
+// describeWaits says how many searches of a burst have waited in a request queue, or returns "" if none has.
+func describeWaits(replies []load.Reply) string {
+	waited, withoutPermit, longest := 0, 0, time.Duration(0)
+	for _, r := range replies {
+		if wait := r.Waited(0); wait > 0 {
+			waited, longest = waited+1, max(longest, wait)
+			if r.Status == http.StatusOK && r.Header.Get(rest.HeaderPermit) != "true" {
+				withoutPermit++
+			}
+		}
+	}
+	if waited == 0 {
+		return ""
+	}
+	text := fmt.Sprintf("%s waited in the request queue, for up to %v", english.Count(waited, "search"), longest.Round(time.Millisecond))
+	if withoutPermit > 0 {
+		text += fmt.Sprintf("; %d of them started without a permit, because the group or the WLM mode changed meanwhile", withoutPermit)
+	}
+	return text
 }
 
 // groupOfBurst returns the group in which the searches of the burst with this ID ran. It looks in the nodes'

@@ -21,6 +21,7 @@ type Limit struct {
 	NodeLimit   *int64            `json:"node_limit"`
 	SharedLimit int64             `json:"shared_limit,omitzero"` // 0: unchanged, unless NodeLimit is 0 too
 	By          cluster.Attribute `json:"by"`                    // "": unchanged
+	Queue       *int              `json:"queue,omitzero"`        // the size of the request queue; 0: none; nil: unchanged
 	// MustExist makes the command fail unless the group exists, or an earlier command is creating it.
 	MustExist bool `json:"must_exist,omitzero"`
 
@@ -35,6 +36,12 @@ func (s *server) changeLimit(r *http.Request, l Limit) (any, error) { return s.s
 func (s *server) setLimit(r *http.Request, l Limit) (group json.RawMessage, err error) {
 	if l.Group == "" || l.NodeLimit == nil {
 		return nil, control.Invalid(`limit needs "group" and "node_limit"`)
+	}
+	if err := s.Switches.CheckQueue(); err != nil && l.Queue != nil {
+		if *l.Queue != 0 {
+			return nil, control.Invalid("%v", err)
+		}
+		l.Queue = nil // The nodes would reject the key, but have no queue to remove.
 	}
 	err = s.Controller.SendUpdate(r.Context(), func(node *control.NodeStatus, status *control.Status) (err error) {
 		// Do not cancel the request if the caller disconnects. An update stays queued in the cluster after its
@@ -119,6 +126,11 @@ const groupsPath = "/_wlm/workload_group"
 func (l Limit) message(form cluster.DimensionKey, old control.Group) load.Message {
 	m := load.Message{Method: http.MethodPut, Path: groupsPath}
 	body := map[string]any{"throttling": l.throttling(form, old)}
+	if l.Queue != nil && *l.Queue == 0 {
+		body["queue"] = nil
+	} else if l.Queue != nil {
+		body["queue"] = cluster.Queue{SizePerBucket: *l.Queue}
+	}
 	if old.Name == "" {
 		defaults := new(scenario.Group).Create()
 		body["name"] = l.Group

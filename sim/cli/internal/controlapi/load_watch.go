@@ -45,7 +45,7 @@ type groupState struct {
 
 func (g *groupState) observe(reply load.Reply, response load.Response) {
 	heldPermit := reply.Header.Get(rest.HeaderPermit) == "true"
-	if response.Throttled || (heldPermit && !g.notEnforced) {
+	if response.Throttled || reply.Waited(0) > 0 || (heldPermit && !g.notEnforced) {
 		g.sawLimited.Store(true)
 	} else if reply.Status == http.StatusOK {
 		g.sawUnlimited.Store(true)

@@ -62,7 +62,9 @@ func counters(r storedResult) map[string]string {
 	all := map[string]string{}
 	for name, group := range r.Groups {
 		for _, counter := range groupstats.Of(group) {
-			all[name+"."+counter.Name] = strconv.FormatUint(counter.Value, 10)
+			if !counter.Absent {
+				all[name+"."+counter.Name] = strconv.FormatUint(counter.Value, 10)
+			}
 		}
 	}
 	return all

@@ -60,7 +60,7 @@ func (g *generator) contendedLimits() (text string, capacity int) {
 		g.throttleAttribute(), cmp.Or(c.mode, pick(g, "enforced", "soft")))
 	switch {
 	case !g.shared:
-		return fmt.Sprintf("node_limit: %d, %s", c.limit, text), c.limit
+		return fmt.Sprintf("node_limit: %d%s, %s", c.limit, g.queue(), text), c.limit
 	case c.kind == overflowLimit:
 		return fmt.Sprintf("node_limit: 1, shared_limit: %d, %s", c.limit, text), 1 + c.limit
 	}

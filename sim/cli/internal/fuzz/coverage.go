@@ -14,6 +14,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/wlm"
 )
 
 // Coverage divides names into those that some test reached and the others.
@@ -40,7 +41,9 @@ func (c *Coverage) add(name string, reached bool) {
 func Steps(results []*result.Result) (c Coverage) {
 	for _, step := range probe.Steps() {
 		reachesStep := func(r *result.Result) bool { return slices.Contains(r.Reached, string(step)) }
-		c.add(string(step), slices.ContainsFunc(results, reachesStep))
+		if !step.NeedsQueue() || hasQueues(results) {
+			c.add(string(step), slices.ContainsFunc(results, reachesStep))
+		}
 	}
 	return c
 }
@@ -50,9 +53,19 @@ func Steps(results []*result.Result) (c Coverage) {
 func Invariants(results []*result.Result) (c Coverage) {
 	for _, m := range scenario.Invariants() {
 		exercisesInvariant := func(r *result.Result) bool { return exercises(r, m.Invariant) }
-		c.add(string(m.Invariant), slices.ContainsFunc(results, exercisesInvariant))
+		if !m.Invariant.NeedsQueue() || hasQueues(results) {
+			c.add(string(m.Invariant), slices.ContainsFunc(results, exercisesInvariant))
+		}
 	}
 	return c
+}
+
+// hasQueues reports whether any test has run under a profile with request queues.
+func hasQueues(results []*result.Result) bool {
+	return slices.ContainsFunc(results, func(r *result.Result) bool {
+		switches, _ := wlm.SwitchesOf(r.Profile) // A test that has crashed may name no profile.
+		return switches.Queue == wlm.QueueWaits
+	})
 }
 
 // RarePathsOf counts how often a cluster's history took each rare code path of replication, such as installing a

@@ -40,6 +40,9 @@ func (g *generator) changeThrottle(group string) string {
 	if g.shared {
 		changes = append(changes, "put_group: "+group+", shared_limit: "+pick(g, "1", "2", "none"))
 	}
+	if g.hasQueues {
+		changes = append(changes, fmt.Sprintf("put_group: %s, node_limit: %d, queue: %s", group, 1+g.IntN(3), pick(g, "1", "3", "none")))
+	}
 	if g.hasRules {
 		changes = append(changes, g.changeRule())
 	}

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"time"
-
-	"github.com/wlmsim/wlmsim/cluster/probe"
 )
 
 // sparseFault is a fault of a sparse cluster. All faults of a test are generated before its requests, so that
@@ -94,7 +92,7 @@ func (s *sparse) slowNode(node string) sparseFault {
 	if s.chance(20) {
 		return sparseFault{node: node, action: "fail: disk, node: " + node, effect: restarts}
 	}
-	step := fmt.Sprintf("%s, by: %v", pick(s.generator, probe.Steps()...), min(s.duration(), 35*time.Second))
+	step := fmt.Sprintf("%s, by: %v", pick(s.generator, s.steps()...), min(s.duration(), 35*time.Second))
 	action := fmt.Sprintf("delay: %s, node: %s", pick(s.generator, step, step, "gossip"), node)
 	return sparseFault{node: node, action: action, effect: slows}
 }

@@ -23,6 +23,7 @@ type event struct {
 
 	request     *request      // nil unless it is a search
 	gaveUpAfter time.Duration // how long the client of a search waited, if it gave up
+	waited      time.Duration // how long a search waited in a request queue
 
 	command cluster.Command // nil unless it is an update
 	// applied is the node's cluster state after an acknowledged update. It is set only if the update ended before

@@ -33,6 +33,34 @@ func (a Agent) whyIgnored(g *cluster.Group, state *cluster.State) string {
 	return ""
 }
 
+// whyQueueIsOff returns [Group.QueueOff] for a group in a cluster state.
+func (a Agent) whyQueueIsOff(g *cluster.Group, state *cluster.State) string {
+	if g.Queue.Size() == 0 {
+		return ""
+	}
+	throttle := a.Node.Throttle()
+	if err := throttle.CheckQueue(); err != nil {
+		return err.Error()
+	}
+	switch limit, _ := throttle.Switches.LimitOf(g, wlm.Conditions{HasOwners: state.HasOwners}); { // Without a limit, it is zero.
+	case limit.Queue > 0:
+		return ""
+	case limit.SharedLimit > 0:
+		return "a shared_limit turns the queue off"
+	case limit.Monitored:
+		return "the group has resiliency_mode monitor"
+	}
+	return "the group has no node_limit"
+}
+
+// IdleQueue returns a sentence if the group has a request queue in which no search can wait, and otherwise "".
+func (g Group) IdleQueue() string {
+	if g.QueueOff == "" {
+		return ""
+	}
+	return fmt.Sprintf("no search of group %q waits in its queue of %d, because %s", g.Name, g.Queue, g.QueueOff)
+}
+
 // NotEnforced returns a sentence for each setting that keeps a node from enforcing limits: first the WLM mode in
 // the node's report r, if that turns all limits off, and then the reason of each given group whose own limit is not
 // enforced. It returns nil if there is no such setting.

@@ -38,6 +38,9 @@ func (g Group) Limit() result.GroupLimit {
 		throttlekey.Fields(&limit.NodeLimit, &limit.SharedLimit),
 		throttlekey.Fields(g.NodeLimit, g.SharedLimit),
 		throttlekey.Same)
+	if g.QueueOff == "" {
+		limit.Queue = g.Queue
+	}
 	return limit
 }
 
@@ -52,6 +55,9 @@ func (s *Status) notes() (notes []string) {
 			notes = append(notes, fmt.Sprintf(
 				"group %q has a limit but no rule: a search belongs to the group only if it has the header workloadGroupId: %s",
 				g.Name, g.ID))
+		}
+		if idle := g.IdleQueue(); idle != "" {
+			notes = append(notes, idle)
 		}
 		misnamed := func(other Group) bool { return other.ID == g.ID && other.NameInHeader }
 		sawName := func(n NodeStatus) bool { return n.Report != nil && slices.ContainsFunc(n.Groups, misnamed) }

@@ -32,6 +32,7 @@ func (s Searches) String() string {
 
 	parts = append(parts, fmt.Sprintf("%d throttled", s.Throttled)+describe429s(m.Throttled.Of(c), []cause{
 		{m.NodeLimit.Of(c), "over the node limit"},
+		{m.QueueFull.Of(c), "with the request queue full"},
 		{m.SharedLimit.Of(c), "over the shared limit"},
 		{m.OwnerUnavailable.Of(c), "with the shared limit's owner unavailable"},
 	}))

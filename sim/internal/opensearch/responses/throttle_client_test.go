@@ -21,9 +21,10 @@ var counterNames = []string{"total_completions", "total_rejections", "total_canc
 // replayClient plays the steps of one case. It pauses where the recording client did.
 type replayClient struct {
 	*replayCluster
-	saved   [][2]string      // ${name} and its value, oldest name first
-	started map[string]*call // by ID
-	before  map[string]int   // the counters at the start
+	saved   [][2]string        // ${name} and its value, oldest name first
+	started map[string]*call   // by ID
+	crowds  map[string][]*call // by ID
+	before  map[string]int     // the counters at the start
 }
 
 // call is a request on its own connection.
@@ -33,10 +34,11 @@ type call struct {
 
 	status int // 0 if the connection broke
 	body   []byte
+	isOver bool // A step has reported the response, or has closed the connection.
 }
 
 func newReplayClient(nodes *replayCluster) *replayClient {
-	c := &replayClient{replayCluster: nodes, started: map[string]*call{}}
+	c := &replayClient{replayCluster: nodes, started: map[string]*call{}, crowds: map[string][]*call{}}
 	for i, name := range c.names {
 		c.save(name, nodeID(i))
 	}
@@ -53,7 +55,7 @@ func newReplayClient(nodes *replayCluster) *replayClient {
 }
 
 func (c *replayClient) close() {
-	for _, started := range c.started {
+	for _, started := range slices.Concat(append(slices.Collect(maps.Values(c.crowds)), slices.Collect(maps.Values(c.started)))...) {
 		_ = started.conn.Close() // it may be closed already
 	}
 }
@@ -72,7 +74,16 @@ func (c *replayClient) play(s recordedStep) outcome {
 		defer time.Sleep(50 * time.Millisecond)
 		return c.outcomeOf(s, c.call(s.ID), 40*time.Second)
 	case "disconnect":
-		_ = c.call(s.ID).conn.Close() // it is closed already if the response has arrived
+		c.disconnect(s.ID)
+	case "look":
+		return outcome{Searches: c.look()}
+	case "tasks":
+		return outcome{Tasks: c.describeTasks(s.ID)}
+	case "crowd":
+		return outcome{Searches: c.sendCrowd(s)}
+	case "between":
+		value := c.measure(s.ID)
+		return outcome{Holds: s.Min <= value && value <= s.Max}
 	case "counters":
 		time.Sleep(150 * time.Millisecond)
 		return outcome{Counters: c.changedCounters(s.Only)}
@@ -102,13 +113,16 @@ func (c *replayClient) call(id string) *call {
 }
 
 func (c *replayClient) startRequest(s recordedStep) outcome {
+	waiting := c.waiting()
 	started := c.sendStep(s)
 	c.started[s.ID] = started
 	if s.Wait != nil {
 		return c.outcomeOf(s, started, seconds(*s.Wait))
 	}
-	isShard := func(t listedTask) bool { return strings.Contains(t.Action, "[") }
-	for wait := 10 * time.Millisecond; !started.await(wait) && !slices.ContainsFunc(c.tasks(s.ID), isShard); wait += 10 * time.Millisecond {
+	for wait := 10 * time.Millisecond; !started.await(wait) && !slices.ContainsFunc(c.tasks(s.ID), listedTask.isShard); wait += 10 * time.Millisecond {
+		if c.waiting() > waiting {
+			return outcome{Status: "waiting"}
+		}
 		require.Less(c.t, wait, time.Second, "%s has neither a response nor a shard task", s.ID)
 	}
 	return c.outcomeOf(s, started, 0)
@@ -127,6 +141,7 @@ func (c *replayClient) outcomeOf(s recordedStep, sent *call, timeout time.Durati
 	if !sent.await(timeout) {
 		return outcome{Status: "running"}
 	}
+	sent.isOver = true
 	if sent.status == http.StatusOK && s.Save != nil {
 		var fields map[string]any
 		require.NoError(c.t, json.Unmarshal(sent.body, &fields))
@@ -183,7 +198,11 @@ type listedTask struct {
 	ID           int
 	Parent       string `json:"parent_task_id"`
 	Headers      map[string]string
+
+	Cancellable, Cancelled bool
 }
+
+func (t listedTask) isShard() bool { return strings.Contains(t.Action, "[") }
 
 // tasks returns the search tasks of a started request.
 func (c *replayClient) tasks(id string) (tasks []listedTask) {
@@ -216,6 +235,10 @@ func (c *replayClient) counters() map[string]int {
 				require.Contains(c.t, values, counter)
 				counters[name+"."+group+"."+counter] = int(values[counter].(float64))
 			}
+			queue, _ := values["queue"].(map[string]any) // Profile 3.10 has none.
+			for counter, value := range queue {
+				counters[name+"."+group+".queue."+counter] = int(value.(float64))
+			}
 		}
 	}
 	return counters
@@ -224,7 +247,8 @@ func (c *replayClient) counters() map[string]int {
 func (c *replayClient) changedCounters(only []string) map[string]int {
 	changed := map[string]int{}
 	for key, count := range c.counters() {
-		if count != c.before[key] && (only == nil || slices.Contains(only, key[strings.LastIndex(key, ".")+1:])) {
+		isWanted := slices.ContainsFunc(only, func(counter string) bool { return strings.HasSuffix(key, "."+counter) })
+		if count != c.before[key] && (isWanted || (only == nil && !strings.HasSuffix(key, waitTime))) {
 			changed[c.withNames(key)] = count - c.before[key]
 		}
 	}

@@ -45,6 +45,7 @@ func nodeID(i int) string { return node.NewID(uint64(i)) }
 // replayCluster is the nodes of one case on a simulated network.
 type replayCluster struct {
 	t       *testing.T
+	profile string
 	strict  bool
 	network *netsim.Network
 	names   []string
@@ -55,7 +56,7 @@ type replayCluster struct {
 func (c *replayCluster) start(shapeName string) {
 	shape, known := clusterShapes[shapeName]
 	require.True(c.t, known, "unknown cluster %q", shapeName)
-	switches, err := wlm.SwitchesOf(wlm.Profile310)
+	switches, err := wlm.SwitchesOf(c.profile)
 	require.NoError(c.t, err)
 	if c.strict {
 		switches.DimensionKey = cluster.KeyBy // as --strict does

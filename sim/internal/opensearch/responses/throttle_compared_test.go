@@ -11,7 +11,7 @@ import (
 
 // compared returns the part of an outcome that must match.
 func (o outcome) compared() string {
-	return fmt.Sprint(o.Status, " ", comparedBody(o.Response), " ", o.Counters)
+	return fmt.Sprint(o.Status, " ", comparedBody(o.Response), " ", o.Counters, " ", o.Searches, " ", o.Tasks, " ", o.Holds)
 }
 
 func comparedBody(text json.RawMessage) string {
@@ -116,14 +116,14 @@ func sortedJSON(text json.RawMessage) string {
 	return fmt.Sprint(value)
 }
 
-// comparedError omits what depends on timing: the phase in which a search was cancelled, and the
+// comparedError omits what depends on timing: the phase in which a running search was cancelled, and the
 // statistics of a full pool.
 func comparedError(text json.RawMessage) string {
 	var e struct{ Type, Reason string }
 	switch err := json.Unmarshal(text, &e); {
 	case err != nil:
 		return string(text)
-	case bytes.Contains(text, []byte("cancelled")):
+	case bytes.Contains(text, []byte("cancelled")) && !strings.Contains(e.Reason, "while waiting"):
 		return "cancelled"
 	case e.Type == "rejected_execution_exception" && !strings.HasPrefix(e.Reason, "Request throttled"):
 		return e.Type + ": full pool"

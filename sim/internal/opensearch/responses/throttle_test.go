@@ -2,6 +2,7 @@ package responses_test
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -18,14 +19,16 @@ import (
 	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/internal/live/control"
 	"github.com/wlmsim/wlmsim/sim/internal/opensearch/responses"
+	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// recordedCase is a line of a file in testdata/throttle, whose README describes the format.
+// recordedCase is a line of a file in testdata/throttle or testdata/throttle-3.11, whose READMEs describe the format.
 type recordedCase struct {
 	Name, Cluster string
 	Steps         []recordedStep
 
-	strict bool // The nodes run as with --strict.
+	profile string // "" for 3.10
+	strict  bool   // The nodes run as with --strict.
 }
 
 type recordedStep struct {
@@ -38,28 +41,51 @@ type recordedStep struct {
 	Wait          *float64
 	Seconds       float64
 	Only          []string
+	Count         int
+	Min, Max      int
 
 	outcome
 }
 
 // outcome is the result of a step.
 type outcome struct {
-	Status   any // a number, or "running"
+	Status   any // a number, "running" or "waiting"
 	Response json.RawMessage
 	Counters map[string]int
+	Searches map[string]any
+	Tasks    [][3]any
+	Holds    bool
 }
 
 // Each case runs once on a new cluster. To replay one, add its name:
 //
 //	go test ./sim/internal/opensearch/responses -run 'ThrottleRespondsAsRecorded/pool/a_queued_search'
 func TestThrottleRespondsAsRecorded(t *testing.T) {
+	replayDirectory(t, "testdata/throttle", wlm.Profile310, func(string, recordedCase) bool { return true })
+}
+
+func TestProfile311RespondsAsRecorded(t *testing.T) {
+	replayDirectory(t, "testdata/throttle-3.11", wlm.Profile311, func(string, recordedCase) bool { return true })
+}
+
+// All cases of 3.10.1 were played on the code of 3.11 too. They had the same outcomes, apart from those in changed.jsonl,
+// and from the queue's fields in the stats.
+func TestProfile311RespondsAs310WhereOpenSearchHasNotChanged(t *testing.T) {
+	changed := readCases(t, "testdata/throttle-3.11/changed.jsonl")
+	replayDirectory(t, "testdata/throttle", wlm.Profile311, func(file string, c recordedCase) bool {
+		return file != "stats" && !slices.ContainsFunc(changed, func(other recordedCase) bool { return other.Name == c.Name })
+	})
+}
+
+// replayDirectory replays the selected cases of a directory's settled recordings under a profile.
+func replayDirectory(t *testing.T, dir, profile string, selects func(file string, c recordedCase) bool) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
-	files, err := filepath.Glob("testdata/throttle/*.jsonl")
+	files, err := filepath.Glob(dir + "/*.jsonl")
 	require.NoError(t, err)
 	require.NotEmpty(t, files)
-	text, err := os.ReadFile("testdata/throttle/known.txt")
+	text, err := os.ReadFile(dir + "/known.txt")
 	require.NoError(t, err)
 	known := responses.ReadKnown(string(text))
 	for _, file := range files {
@@ -69,11 +95,35 @@ func TestThrottleRespondsAsRecorded(t *testing.T) {
 		}
 		t.Run(name, func(t *testing.T) {
 			for _, c := range readCases(t, file) {
+				if c.profile = profile; !selects(name, c) {
+					continue
+				}
 				t.Run(c.Name, func(t *testing.T) {
 					unknown, gone := checkCase(t, name, c, known)
-					requireOnlyKnown(t, "testdata/throttle/known.txt", unknown, gone)
+					requireOnlyKnown(t, dir+"/known.txt", unknown, gone)
 				})
 			}
+		})
+	}
+}
+
+func TestReplayOfAQueueFindsEachKindOfDifference(t *testing.T) {
+	for _, row := range []struct{ name, prefix, from, to string }{
+		{"waiting", "first in, first out", `"status": "waiting"`, `"status": "running"`},
+		{"look", "first in, first out", `"c": "waiting"`, `"c": "running"`},
+		{"counter", "a full queue", `queue.current": 2`, `queue.current": 3`},
+		{"tasks", "a waiting search has a task", `true, false]`, `false, false]`},
+		{"between", "timeout ignores the wait", `"holds": true`, `"holds": false`},
+		{"reason of a cancellation", "cancelling a waiting search", "with reason: by user request", "with reason: none"},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			text, err := os.ReadFile("testdata/throttle-3.11/queue.jsonl")
+			require.NoError(t, err)
+			changed := decodeCases(t, bytes.ReplaceAll(text, []byte(row.from), []byte(row.to)))
+			c := changed[slices.IndexFunc(changed, func(c recordedCase) bool { return strings.HasPrefix(c.Name, row.prefix) })]
+			c.profile = wlm.Profile311
+			differences, _ := checkCase(t, "queue", c, nil)
+			require.NotEmpty(t, differences)
 		})
 	}
 }
@@ -166,13 +216,17 @@ func decodeCases(t *testing.T, text []byte) (cases []recordedCase) {
 func replayCase(t *testing.T, prefix string, c recordedCase) (differences []responses.Difference) {
 	defer synctest.Guard(testenv.Seed(t))()
 	require.NoError(t, bubble.Run(func() {
-		nodes := &replayCluster{t: t, strict: c.strict}
+		nodes := &replayCluster{t: t, strict: c.strict, profile: cmp.Or(c.profile, wlm.Profile310)}
 		defer nodes.close()
 		nodes.start(c.Cluster)
 		client := newReplayClient(nodes)
 		defer client.close()
 		for i, step := range c.Steps {
-			if got, want := client.play(step).compared(), step.compared(); got != want {
+			got, want := client.play(step).compared(), step.compared()
+			if c.profile == wlm.Profile311 && strings.Contains(step.Path, "stats") {
+				got, want = shapeOfStats(got), shapeOfStats(want)
+			}
+			if got != want {
 				differences = append(differences, responses.Difference{
 					Request:   prefix + strconv.Itoa(i+1),
 					Where:     fmt.Sprintf("%s %s %s %s", step.Do, step.Method, step.Path, step.ID),

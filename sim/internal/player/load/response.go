@@ -83,10 +83,12 @@ func ResponseTo(err error) Response {
 	// Do not build the error's text for a throttled search. That would take most of an overloaded run's time.
 	if rejection, throttled := errors.AsType[*wlm.Rejection](err); throttled {
 		r := Response{Status: http.StatusTooManyRequests, Throttled: true, Cause: outcome.OwnerUnavailable}
-		switch rejection.OwnerReply {
-		case "":
+		switch {
+		case rejection.QueueFull:
+			r.Cause = outcome.QueueFull
+		case rejection.OwnerReply == "":
 			r.Cause = outcome.NodeLimit
-		case wlm.SharedFull:
+		case rejection.OwnerReply == wlm.SharedFull:
 			r.Cause = outcome.SharedLimit
 		}
 		return r
@@ -143,6 +145,8 @@ func limitIn(reason string) outcome.Outcome {
 	switch limits := reason[strings.LastIndexByte(reason, ']')+1:]; {
 	case strings.Contains(limits, "could not check its shared limit"):
 		return outcome.OwnerUnavailable
+	case strings.Contains(limits, wlm.QueueFullText):
+		return outcome.QueueFull
 	case strings.Contains(limits, "shared limit"):
 		return outcome.SharedLimit
 	case strings.Contains(limits, "per-node limit"), strings.HasPrefix(limits, nodeLevelText):

@@ -190,6 +190,9 @@ func changeText(a *scenario.Action) string {
 		if g.By != "" {
 			text += " by=" + string(g.By)
 		}
+		if g.Queue != 0 {
+			text += " queue=" + g.Queue.String()
+		}
 		if g.ResiliencyMode != "" {
 			text += " resiliency_mode=" + string(g.ResiliencyMode)
 		}

@@ -1,6 +1,8 @@
 package narration
 
 import (
+	"time"
+
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/outcome"
@@ -17,9 +19,12 @@ type Admission struct {
 	// Each is 0 if there was no such request.
 	LocalBucket, SharedBucket uint64
 	SharedLimit               int
-	OwnerReply                string // such as [wlm.SharedFull]; "" if the history has none
-	OverLimit                 bool   // The search got no permit, and its group is not in monitor mode.
-	Admitted                  bool   // The search has begun to run.
+	OwnerReply                string        // such as [wlm.SharedFull]; "" if the history has none
+	OverLimit                 bool          // The search got no permit, and its group is not in monitor mode.
+	QueueFull                 bool          // The search could have waited, but the request queue had no room.
+	QueuedAt                  time.Duration // when the search has joined a request queue
+	Dissolved                 string        // why the search has left a request queue without a permit; see [history.WhyDissolved]
+	Admitted                  bool          // The search has begun to run.
 }
 
 func newAdmission(read *history.Event) *Admission {
@@ -35,7 +40,11 @@ func (a *Admission) observe(e *history.Event) {
 	case probe.SharedAnswered:
 		a.OwnerReply = e.Detail
 	case probe.Rejected:
-		a.OverLimit = true
+		a.OverLimit, a.QueueFull = true, e.Detail == probe.QueueFull
+	case probe.Queued:
+		a.QueuedAt = e.At
+	case probe.Dequeued:
+		a.Dissolved = history.WhyDissolved(e.Detail)
 	case probe.FannedOut, probe.Merged, probe.Released:
 		a.Admitted = true
 	}
@@ -48,6 +57,8 @@ func (a *Admission) Throttled() bool { return a.OverLimit && !a.Admitted }
 // Cause returns why a throttled search got no permit.
 func (a *Admission) Cause() outcome.Metric {
 	switch {
+	case a.QueueFull:
+		return outcome.Metrics.QueueFull
 	case a.SharedBucket == 0:
 		return outcome.Metrics.NodeLimit
 	case a.OwnerReply == "":

@@ -1,6 +1,8 @@
 package nodestate
 
 import (
+	"maps"
+
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/history"
@@ -16,6 +18,7 @@ type Tracker struct {
 	latest, displaced map[string]*Process
 	limits            limits
 	permits           permits
+	queues            queues
 }
 
 // Moment is a point in the sequence of events, given as the number of events that a [Tracker] has observed. A page
@@ -57,7 +60,7 @@ type Effect struct {
 	Posthumous bool
 	// Permit is the permit that was acquired, granted, released or freed, or nil.
 	Permit *Permit
-	// Buckets has the buckets whose number of permits has changed. It is valid until the next event.
+	// Buckets has the buckets whose number of permits or waiters has changed. It is valid until the next event.
 	Buckets []BucketID
 }
 
@@ -70,6 +73,7 @@ func New(recorded RecordedLimits) *Tracker {
 		displaced: map[string]*Process{},
 		limits:    newLimits(recorded),
 		permits:   newPermits(),
+		queues:    queues{},
 	}
 }
 
@@ -112,6 +116,7 @@ func (t *Tracker) Observe(e *history.Event) Effect {
 		p := t.start(e)
 		*p = Process{Node: p.Node, Down: true, Changed: t.now}
 		t.permits.processEnded(p)
+		maps.DeleteFunc(t.queues, func(id BucketID, _ *Queue) bool { return id.Process == p })
 	case isNamedStep(e):
 		// Ignore the steps of a process that has ended. The events of a stored schedule have incarnation 0, even
 		// after a restart. They need no such check, because their posthumous steps were left out when the schedule
@@ -163,6 +168,12 @@ func (t *Tracker) reach(p *Process, e *history.Event) *Permit {
 		t.permits.waiting[requester{e.Node, e.Search}] = true
 	case probe.SharedAnswered:
 		t.permits.answered(e)
+	case probe.Queued:
+		t.queues.join(p.Bucket(e.Bucket), e.Search, t.now)
+		t.permits.changed = append(t.permits.changed, p.Bucket(e.Bucket))
+	case probe.Dequeued:
+		t.queues.leave(p.Bucket(e.Bucket), e.Search, t.now)
+		t.permits.changed = append(t.permits.changed, p.Bucket(e.Bucket))
 	case probe.Acquired:
 		return t.permits.add(p.Bucket(e.Bucket), e.Group, &Permit{Search: e.Search, Coordinator: e.Node, CountedBy: p})
 	case probe.SharedGrant:

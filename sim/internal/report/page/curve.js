@@ -32,7 +32,7 @@
 /** The color of each layer of outcomes, by the name of its metric. @type {Record<string, string>} */
 const outcomeColors = {
   served_in_full: '--work', only_timed_out: '--timed-out', partial: '--partial', gave_up: '--soft', status_other: '--fault',
-  throttled: '--throttled', node_limit: '--throttled', shared_limit: '--shared', owner_unavailable: '--owner',
+  throttled: '--throttled', node_limit: '--throttled', queue_full: '--throttled', shared_limit: '--shared', owner_unavailable: '--owner',
   rejected: '--rejected', resource_limit: '--resource', full_pool: '--rejected',
 };
 

@@ -1,33 +1,46 @@
 'use strict';
-// Who held the permits or threads when searches got a 429. The result has the sentences.
+// Who held the permits or threads when searches got a 429 or had to wait. The result has the sentences.
 
 /** This many causes, the largest, are shown. The others are folded. */
 const openCauses = 2;
 
 /**
- * Lists the distinct causes of 429s, and folds all but the largest. It returns nothing if there are none.
+ * Lists the distinct causes of 429s, and folds all but the largest. It then lists the causes of waits in request queues.
+ * It returns nothing if there are none.
  * @param {Run} run
  */
 function fullBuckets({explanations = [], has_unseen_429s: hasUnseen}) {
+  return [
+    ...causes('429s', 'holders', explanations.filter(e => !e.queued)),
+    ...hasUnseen ? [h('p', {class: 'soft'}, 'These counts include 429s that led to a backoff, or that no client saw.')] : [],
+    ...causes('waits', 'waits', explanations.filter(e => e.queued))];
+}
+
+/**
+ * @param {'429s' | 'waits'} noun
+ * @param {string} id
+ * @param {Explanation[]} explanations
+ */
+function causes(noun, id, explanations) {
   if (!explanations.length) return [];
-  const bySize = explanations.toSorted((a, b) => count429s(b) - count429s(a)), smaller = bySize.slice(openCauses);
-  const tables = h('div', {id: 'holders'}, causeTable(bySize.slice(0, openCauses)),
-    smaller.length > 0 && h('details', {}, h('summary', {}, `${many(smaller.length, 'more cause')}, with ${number(sum429s(smaller))} of the 429s`), causeTable(smaller)));
-  return [h('h2', {}, 'Causes of 429s'), tables,
-    ...hasUnseen ? [h('p', {class: 'soft'}, 'These counts include 429s that led to a backoff, or that no client saw.')] : []];
+  const bySize = explanations.toSorted((a, b) => countOf(b) - countOf(a)), smaller = bySize.slice(openCauses);
+  const rest = smaller.reduce((sum, e) => sum + countOf(e), 0);
+  return [h('h2', {}, `Causes of ${noun}`), h('div', {id}, causeTable(noun, bySize.slice(0, openCauses)),
+    smaller.length > 0 && h('details', {}, h('summary', {}, `${many(smaller.length, 'more cause')}, with ${number(rest)} of the ${noun}`), causeTable(noun, smaller)))];
 }
 
 /**
  * Lists causes in the order in which they began.
+ * @param {'429s' | 'waits'} noun
  * @param {Explanation[]} explanations
  */
-function causeTable(explanations) {
+function causeTable(noun, explanations) {
   const timed = explanations.every(e => e.first !== undefined);
   const rows = explanations.toSorted((a, b) => (a.first ?? a.from) - (b.first ?? b.from)).map(e => row(
-    h('td', {class: 'num'}, timesOf(e)), h('td', {class: 'num'}, number(count429s(e))),
+    h('td', {class: 'num'}, timesOf(e)), h('td', {class: 'num'}, number(countOf(e))),
     h('td', {}, leadOf(e) && h('b', {}, `${leadOf(e)}: `), e.description)));
   return wide(labelled(h('table', {},
-    h('thead', {}, row(h('th', {class: 'num'}, timed ? 'When' : 'Period'), h('th', {class: 'num'}, '429s'), h('th', {}, 'What happened'))),
+    h('thead', {}, row(h('th', {class: 'num'}, timed ? 'When' : 'Period'), h('th', {class: 'num'}, noun === 'waits' ? 'Waits' : noun), h('th', {}, 'What happened'))),
     h('tbody', {}, rows))));
 }
 
@@ -41,10 +54,7 @@ function leadOf({after, intermittent}) {
 }
 
 /** @param {Explanation} e */
-const count429s = ({throttled, rejected = 0}) => throttled + rejected;
-
-/** @param {Explanation[]} explanations */
-const sum429s = explanations => explanations.reduce((sum, e) => sum + count429s(e), 0);
+const countOf = ({throttled, rejected = 0, queued = 0}) => throttled + rejected + queued;
 
 /**
  * Returns the times of a cause's first and last 429.

@@ -5,7 +5,7 @@
 /**
  * These types are the JSON of run.go and series.go.
  * @typedef {{interval: number, layers: {name: string, label: string, counts: number[]}[], median?: (number | null)[], p95?: (number | null)[]}} LoadSeries
- * @typedef {{description: string, throttled: number, from: number, to: number, until?: number, rejected?: number, first: number, last: number, after?: string, intermittent?: boolean}} Explanation
+ * @typedef {{description: string, throttled: number, from: number, to: number, until?: number, rejected?: number, queued?: number, first: number, last: number, after?: string, intermittent?: boolean}} Explanation
  *
  * @typedef {object} Run
  * @property {SearchTable} [load_table]

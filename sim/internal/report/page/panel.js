@@ -9,11 +9,19 @@
  */
 const marked = (value, changed, wrong) => changed ? h('mark', {class: wrong && 'wrong'}, value) : value;
 
+/**
+ * @param {Holders} searches
+ * @param {string} [style] the class of each name
+ */
+function namesText({names, more, changed}, style) {
+  const listed = names?.map((name, i) => [i > 0 && ' ', h('span', {class: style}, name)]);
+  return marked(listed ? [listed, more && ` and ${number(more)} more`] : 'none', changed);
+}
+
 /** @param {Holders} bucket */
-function holdersText({names, more, changed, limit}) {
-  const held = names?.map((name, i) => [i > 0 && ' ', h('span', {class: 'held'}, name)]);
-  const holders = held ? [held, more && ` and ${number(more)} more`] : 'none';
-  return h('div', {class: names && 'bucket'}, marked(holders, changed), h('span', {class: 'soft'}, `, ${limit}`));
+function holdersText(bucket) {
+  return h('div', {class: bucket.names && 'bucket'}, namesText(bucket, 'held'), h('span', {class: 'soft'}, `, ${bucket.limit}`),
+    bucket.waiting && h('div', {}, 'waiting: ', namesText(bucket.waiting)));
 }
 
 /** @param {GroupState} group */

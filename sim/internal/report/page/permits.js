@@ -42,6 +42,9 @@ function limitIn(points, {bin, bins}) {
   return values;
 }
 
+/** @param {RunBucket} b */
+const wasFull = b => b.throttled > 0 || !!b.waiting;
+
 /**
  * Draws the buckets that had uncounted permits, and those that throttled the most attempts. It folds the others.
  * @param {HTMLElement} box
@@ -54,9 +57,12 @@ function drawPermits(box, all, clock, cutOff) {
   /** @type {(values: (number | null)[]) => (number | null)[]} */
   const known = values => values.map((value, i) => cutOff === undefined || i <= clock.bin(cutOff) ? value : null);
   const buckets = all.toSorted((a, b) => b.throttled - a.throttled || b.peak - a.peak);
-  const rule = buckets.some(b => b.shared)
-    ? 'A search that finds its node’s bucket at the dashed limit asks for a shared permit. It is throttled if the shared bucket is full too, or if that bucket’s owner is unavailable.'
-    : 'A search is throttled if it arrives while its bucket is at the dashed limit.';
+  const rule = [
+    buckets.some(b => b.shared)
+      ? 'A search that finds its node’s bucket at the dashed limit asks for a shared permit. It is throttled if the shared bucket is full too, or if that bucket’s owner is unavailable.'
+      : 'A search is throttled if it arrives while its bucket is at the dashed limit.',
+    ...buckets.some(b => b.waiting) ? ['With a request queue, it waits instead, as long as that queue has room.'] : [],
+  ].join(' ');
   /** @param {RunBucket} b */
   const chartOf = b => curve(b.title, clock.draw, [
     {label: b.uncounted ? 'counted by an owner' : 'permits held', fill: '--work', stroke: '--work', values: known(expanded(b.peaks, clock)), steps: true, gaps: true},
@@ -65,6 +71,7 @@ function drawPermits(box, all, clock, cutOff) {
       label: 'held, but not counted', fill: '--fault', stroke: '--fault', width: 0, steps: true, stacked: true,
       values: known(expanded(b.uncounted, clock)),
     },
+    !!b.waiting && {label: 'searches waiting', stroke: '--owner', width: 2, values: known(expanded(b.waiting, clock)), steps: true, gaps: true},
     b.limit.some(([, limit]) => limit > 0) && {label: 'limit', stroke: '--ink', dash: [5, 4], width: 1.5, values: known(limitIn(b.limit, clock)), steps: true, gaps: true},
     !!b.monitored && {label: 'limit, only monitored', stroke: '--shared', dash: [5, 4], width: 2.5, values: known(limitIn(b.monitored, clock)), steps: true, gaps: true},
   ], 110, [0, Math.max(...[...b.limit, ...b.monitored ?? []].map(([, limit]) => limit))]);
@@ -73,9 +80,9 @@ function drawPermits(box, all, clock, cutOff) {
     some.length > chartedBuckets && h('p', {class: 'soft'}, `The ${chartedBuckets} of ${number(some.length)} buckets with the most ${kind}.`),
     h('div', {class: 'load'}, some.slice(0, chartedBuckets).map(chartOf))];
   const uncounted = buckets.filter(b => b.uncounted), counted = buckets.filter(b => !b.uncounted);
-  const throttling = counted.filter(b => b.throttled > 0), others = counted.slice(throttling.length);
+  const throttling = counted.filter(wasFull), others = counted.filter(b => !wasFull(b));
   box.append(h('h2', {}, 'Permits in flight'), h('div', {id: 'permits'},
-    buckets[0].throttled > 0 && h('p', {class: 'soft'}, `${aboutPeaks} ${rule}`),
+    buckets.some(wasFull) && h('p', {class: 'soft'}, `${aboutPeaks} ${rule}`),
     throttling.length > 0 && charts(throttling, 'throttling'),
     uncounted.length > 0 && [h('p', {class: 'soft'}, aboutUncounted), charts(uncounted.sort((a, b) => (b.peak_with_uncounted ?? 0) - (a.peak_with_uncounted ?? 0)), 'permits held')],
     others.length > 0 && h('details', {}, h('summary', {}, `${many(others.length, 'bucket')} without 429s`), charts(others, 'permits held'))));

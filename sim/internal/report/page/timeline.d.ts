@@ -1,6 +1,6 @@
 // The JSON of package timeline, whose comments explain the fields. Times are in nanoseconds.
 
-interface Holders { names?: string[], more?: number, changed?: boolean, limit: string }
+interface Holders { names?: string[], more?: number, changed?: boolean, limit: string, waiting?: Holders }
 
 interface GroupState {
   name: string, counters?: boolean, counters_changed?: boolean,
@@ -31,7 +31,7 @@ type BinValue = [bin: number, value: number];
 
 interface RunBucket {
   title: string, shared?: boolean, throttled: number, limit: BucketPoint[], monitored?: BucketPoint[],
-  peaks: BinValue[], uncounted?: BinValue[], peak: number, peak_with_uncounted?: number,
+  peaks: BinValue[], uncounted?: BinValue[], waiting?: BinValue[], peak: number, peak_with_uncounted?: number,
 }
 
 /** A fault or an update, as marks.go describes it. Its times are in seconds. */

@@ -4,10 +4,16 @@ import (
 	"context"
 	"encoding/json"
 	"time"
+
+	"github.com/wlmsim/wlmsim/wlm"
 )
 
 // counts holds the cumulative search statistics of one index, one node, or one workload group on a node.
-type counts struct{ total, millis, fetches, throttled int64 }
+// For a group, millis is the time that its searches have waited in a request queue, and waits counts those waits.
+type counts struct {
+	total, millis, fetches, throttled, waits int64
+	waiting                                  int64 // This one is no counter: the group's searches that wait now.
+}
 
 // reading is a snapshot of the counters from one statistics API, such as _stats/search. Depending on the API, the
 // keys of counts are index names, node IDs, or a node ID and a group ID with a space between them.
@@ -143,13 +149,17 @@ func (w *watcher) readGroupStats() {
 			Groups map[string]struct {
 				Completions int64 `json:"total_completions"`
 				Throttled   int64 `json:"total_throttled"`
+				Queue       wlm.QueueStats
 			} `json:"workload_groups"`
 		}
 		// The error is ignored, because the response also has entries that are not nodes, such as
 		// cluster_name.
 		_ = json.Unmarshal(text, &n)
 		for id, g := range n.Groups {
-			r.counts[node+" "+id] = counts{total: g.Completions, throttled: g.Throttled}
+			r.counts[node+" "+id] = counts{
+				total: g.Completions, throttled: g.Throttled,
+				millis: int64(g.Queue.WaitMillis), waits: int64(g.Queue.Completions), waiting: int64(g.Queue.Current),
+			}
 		}
 	}
 	w.groupStats = append(w.groupStats, r)

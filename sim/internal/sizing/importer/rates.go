@@ -27,6 +27,7 @@ func sumOf(all []increase) (sum increase) {
 		sum.millis += i.millis
 		sum.fetches += i.fetches
 		sum.throttled += i.throttled
+		sum.waits += i.waits
 		sum.seconds += i.seconds
 	}
 	return sum
@@ -53,6 +54,7 @@ func (all readings) increases(key string) (trusted []increase) {
 				millis:    now.millis - was.millis,
 				fetches:   now.fetches - was.fetches,
 				throttled: now.throttled - was.throttled,
+				waits:     now.waits - was.waits,
 			}
 
 			switch {
@@ -91,6 +93,8 @@ func (w *watcher) measure() {
 			w.idle = append(w.idle, x)
 		}
 	}
+	w.waits = w.measureWaits()
+	w.InFlight = max(0, w.InFlight-w.waits.mean)
 	if w.Searches > 0 {
 		w.Took = time.Duration(w.InFlight / w.Searches * float64(time.Second))
 	}

@@ -70,6 +70,7 @@ func (c *Cluster) newDraft() *Draft {
 		trafficByGroup: map[string]float64{},
 	}
 	d.File = &scenario.File{Imported: &scenario.Imported{Warnings: slices.Clone(c.warnings)}}
+	d.chooseProfile()
 	if len(c.settings) > 0 {
 		d.File.Cluster.Settings = c.settings
 	}
@@ -132,6 +133,8 @@ func (d *Draft) findings() (all []finding) {
 		case distortion.Kind == scenario.LogQueueing:
 			warnings = append(warnings, reason+". wlmsim size can still find a limit that throttles few searches, "+
 				"but not one that protects other searches")
+		case distortion.Kind == scenario.LogWaits:
+			warnings = append(warnings, reason)
 		case distortion.Kind == scenario.LogRetries && d.requests != nil && d.requests.polled:
 			// Add no warning, because [Draft.describePolls] has already reported the throttled searches.
 		case remedy == "":

@@ -91,7 +91,7 @@ func (d *Draft) meanDuration(f *scenario.File) (time.Duration, error) {
 func (d *Draft) sample(f *scenario.File, budget int) *scenario.File {
 	f = f.Filled()
 	for i := range f.Groups {
-		f.Groups[i].NodeLimit, f.Groups[i].SharedLimit = scenario.NoLimit, 0
+		f.Groups[i].NodeLimit, f.Groups[i].SharedLimit, f.Groups[i].Queue = scenario.NoLimit, 0, 0
 	}
 	if d.requests == nil {
 		return f

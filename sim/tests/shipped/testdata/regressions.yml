@@ -94,6 +94,8 @@ variants:
   principal_match=wildcard: "3.10 allows prefixes for users and roles"
   multi_search_tag=inherited: "covered by [a-later-item-of-a-multi-search-inherits-a-group](3.10/a-later-item-of-a-multi-search-inherits-a-group.yaml)"
   rule_match=pooled: "covered by [the-rules-of-a-group-combine](3.10/the-rules-of-a-group-combine.yaml)"
+  rule_match=best_rule: "covered by [each-rule-is-scored-alone](3.11/each-rule-is-scored-alone.yaml)"
+  queue=waits: "a feature of 3.11; its examples are in the directory `3.11`"
   rule_store=index: "covered by [a-restarted-node-has-no-rules](3.10/a-restarted-node-has-no-rules.yaml)"
   rule_deletion=after_refresh: "covered by [a-deleted-rule-blocks-its-group](3.10/a-deleted-rule-blocks-its-group.yaml)"
   manager_timeout=invalid: "only changes which parameters the API accepts"

@@ -102,6 +102,10 @@ func (m *Missing) CouldChange(program *expression.Program, env expression.Env, v
 		return result
 	}
 	observed, full := holds(env), m.groupsThatCouldFill(env)
+	// In a request queue, a missing search can delay any number of others, which the alternatives do not cover.
+	if sources := program.Sources(); m.file.HasQueue() && len(full) > 0 && (sources.Loads || sources.Counters) {
+		return true
+	}
 	most := m.most
 	if moment == AtAnyMoment { // The end does not show how close an earlier moment came to a bound.
 		most = anyNumber

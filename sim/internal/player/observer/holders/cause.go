@@ -75,6 +75,9 @@ func (all causes) explanations(periods []result.Period) (list []result.Explanati
 			From: periods[c.first].From, To: periods[c.last].To, Throttled: b.Throttled, Description: b.Description,
 			Until: overrun(times.last, periods[c.last].To),
 		}
+		if key.queued {
+			e.Queued, e.Throttled = e.Throttled, 0
+		}
 		c.sum.times.setTimes(&e)
 		list = append(list, e)
 	}

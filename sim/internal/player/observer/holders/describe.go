@@ -24,7 +24,7 @@ func (t *tally) describe(b *result.FullBucket, about topic) string {
 		leak = "Yet some permits were free. The throttle still counted them, although their searches had ended."
 	}
 	return paragraph(
-		t.describeLimit(b),
+		t.describeLimit(b, about),
 		t.describeHolders(b, about),
 		leak,
 		sentenceFor(b.OutdatedShare, b.Outdated),
@@ -34,7 +34,7 @@ func (t *tally) describe(b *result.FullBucket, about topic) string {
 
 // describeLimit returns the first sentence of a description. It says which group, user or role reached its limit,
 // and on which nodes. If the owner of the shared bucket was unavailable, it says that instead or in addition.
-func (t *tally) describeLimit(b *result.FullBucket) string {
+func (t *tally) describeLimit(b *result.FullBucket, about topic) string {
 	who, whose, ofGroup := fmt.Sprintf("Group %q", b.Group), "its", ""
 	if attribute, ok := throttleby.Lookup(b.By); ok {
 		who = fmt.Sprintf("%s %q", capitalized(attribute.Noun), b.Principal)
@@ -61,6 +61,8 @@ func (t *tally) describeLimit(b *result.FullBucket) string {
 		return fmt.Sprintf("%s got no shared permit%s, because %s.", who, ofGroup, describeOwner(b, owners))
 	case b.OwnerState != "":
 		return fmt.Sprintf("%s %s and got no shared permit, because %s.", who, local, describeOwner(b, owners))
+	case about.queueFull:
+		return fmt.Sprintf("%s %s, and the request queue was full.", who, local)
 	case b.Owners == nil:
 		return fmt.Sprintf("%s %s.", who, local)
 	case b.Nodes == nil:
@@ -156,6 +158,8 @@ func (t *tally) describePermits(b *result.FullBucket, about topic) (held, mismat
 		return part + " of these permits (the limit is " + limit + perBucket(b) + ")", ""
 	case b.Limit == 1 && part == "all":
 		return "the only permit" + perBucket(b), ""
+	case b.Limit == 1 && about.queued:
+		return "the only permit" + perBucket(b) + " when " + part + " of these waits began", ""
 	case b.Limit == 1:
 		return "the only permit" + perBucket(b) + " for " + part + " of these 429s", ""
 	case part == "all":

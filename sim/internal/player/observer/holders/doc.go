@@ -1,6 +1,7 @@
 // Package holders explains 429s. At each 429 of a load, it records who held the permits of the full bucket, and
 // what their searches were waiting for. For a full search pool, it records who occupied the threads. A holder is
-// the load or step of the scenario that sent such a search.
+// the load or step of the scenario that sent such a search. It explains the waits in a request queue in the same way,
+// from the holders at the start of each wait.
 //
 // Start with [Tracker]. It follows the permits through the named steps (package probe) that the nodes report:
 //

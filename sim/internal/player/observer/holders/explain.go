@@ -48,7 +48,9 @@ func (t *Tracker) Explain(periods []result.Period, groupNames map[string]string)
 	for i, byTopic := range sums {
 		for about, sum := range byTopic {
 			b := sum.fullBucket(about)
-			periods[i].FullBuckets = append(periods[i].FullBuckets, b)
+			if !about.queued {
+				periods[i].FullBuckets = append(periods[i].FullBuckets, b)
+			}
 			byCause.add(sum.causeKeyOf(about, &b), i, sum)
 		}
 		slices.SortFunc(periods[i].FullBuckets, func(a, b result.FullBucket) int {
@@ -58,7 +60,7 @@ func (t *Tracker) Explain(periods []result.Period, groupNames map[string]string)
 
 	list := append(byCause.explanations(periods), t.explainPoolsLocked(periods)...)
 	slices.SortFunc(list, func(a, b result.Explanation) int {
-		mostFirst := cmp.Compare(b.Throttled+b.Rejected, a.Throttled+a.Rejected)
+		mostFirst := cmp.Compare(b.Throttled+b.Rejected+b.Queued, a.Throttled+a.Rejected+a.Queued)
 		return cmp.Or(mostFirst, cmp.Compare(a.From, b.From), strings.Compare(a.Description, b.Description))
 	})
 	return list
@@ -89,7 +91,7 @@ func (t *Tracker) tallyOutdated() {
 func (t *tally) fullBucket(about topic) result.FullBucket {
 	responses := t.throttled - t.swallowed
 	b := result.FullBucket{
-		Group: about.group, By: about.by, Cause: causeOf(about.reply),
+		Group: about.group, By: about.by, Cause: about.cause(),
 		Throttled: responses, Inspected: min(t.inspections, responses),
 		Nodes: mainNodes(t.nodes), Owners: mainNodes(t.owners), Limit: float64(about.nodeLimit + about.sharedLimit),
 	}
@@ -130,13 +132,14 @@ func (t *tally) fullBucket(about topic) result.FullBucket {
 	return b
 }
 
-// causeOf returns the cause of a 429, as [result.Causes] names it in JSON. reply is the reply of the shared
-// bucket's owner, or "" if the search requested no shared permit.
-func causeOf(reply string) string {
-	switch reply {
-	case "":
+// cause returns the cause of the topic's 429s, as [result.Causes] names it in JSON.
+func (about topic) cause() string {
+	switch {
+	case about.queueFull:
+		return "queue_full"
+	case about.reply == "":
 		return "node_limit"
-	case wlm.SharedFull:
+	case about.reply == wlm.SharedFull:
 		return "shared_limit"
 	}
 	return "owner_unavailable"

@@ -40,6 +40,10 @@ type topic struct {
 	// These are the limits that the coordinator applied. Each is 0 unless its bucket was full.
 	nodeLimit, sharedLimit int
 	leaked                 bool // The coordinator's bucket was full only because of [leaks].
+	queueFull              bool // The bucket's request queue was full too.
+	// queued is set for searches that have waited in a request queue instead of getting 429. Their tally counts each
+	// wait as if it were a 429.
+	queued bool
 }
 
 type tallyKey struct {

@@ -191,7 +191,7 @@ func (t *Tracker) SawStep(e *probe.Event) {
 	}
 	search := searchID{e.Node, e.Search}
 	switch e.Step {
-	case probe.AcquireBegin, probe.SharedAsk, probe.Observed, probe.Rejected:
+	case probe.AcquireBegin, probe.SharedAsk, probe.Observed, probe.Rejected, probe.Queued:
 		t.mu.Lock()
 		t.leaks.sawStep(e, t.buckets)
 		t.mu.Unlock()
@@ -212,7 +212,7 @@ func (t *Tracker) SawStep(e *probe.Event) {
 		if t.config.MaySwallow {
 			t.sawAdmitted(search)
 		}
-	case probe.Rejected:
+	case probe.Rejected, probe.Queued:
 		if i := t.count(search, e); i != nil {
 			t.inspect(i)
 		}
@@ -327,7 +327,7 @@ func (t *Tracker) sawRequest(search searchID, e *probe.Event) {
 	}
 }
 
-// count adds a 429 to its [tally], together with the holders of the buckets that were full. If this 429 is due to
+// count adds a 429, or the start of a wait, to its [tally], together with the holders of the buckets that were full. If this 429 is due to
 // be inspected (see [tally.dueWeight]), it returns the [inspection] to carry out, and otherwise nil.
 func (t *Tracker) count(search searchID, e *probe.Event) *inspection {
 	now := time.Now()
@@ -341,6 +341,10 @@ func (t *Tracker) count(search searchID, e *probe.Event) *inspection {
 
 	request, asked := attempt.takeDenied(search)
 	key := tallyKey{segment: attempt.Segment, group: e.Group, by: cluster.Attribute(e.Detail), reply: request.reply}
+	key.queued = e.Step == probe.Queued
+	if e.Values.QueueFull {
+		key.queueFull, key.by = true, cluster.Attribute(e.Values.By)
+	}
 	if t.config.MaySwallow {
 		key.coordinator = e.Node
 	}
@@ -362,8 +366,12 @@ func (t *Tracker) count(search searchID, e *probe.Event) *inspection {
 		t.tallies[key] = sum
 	}
 	sum.throttled++
-	attempt.rejections = append(attempt.rejections, rejection{search, sum, attempt.fileTime(now)})
-	t.attempts[id] = attempt
+	if key.queued {
+		sum.times.include(attempt.fileTime(now))
+	} else {
+		attempt.rejections = append(attempt.rejections, rejection{search, sum, attempt.fileTime(now)})
+		t.attempts[id] = attempt
+	}
 
 	var local, shared []*share
 	if hasLocal {

@@ -95,8 +95,8 @@ func fullBucket(all []seenPermit, limit int) []seenPermit {
 	return nil
 }
 
-// describe returns a clause such as `search "a", search "b" held both permits`, or "" if no holder is known.
-func (h *holders) describe(held []seenPermit, limit int, noun string) string {
+// names lists the searches that hold some permits, as in `search "a", search "b"`.
+func (h *holders) names(held []seenPermit) string {
 	names := make([]string, 0, len(held))
 	for _, one := range held {
 		name := h.nameOf(one.permit.Search)
@@ -106,7 +106,12 @@ func (h *holders) describe(held []seenPermit, limit int, noun string) string {
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	who := english.List(slices.Compact(names), maxNames)
+	return english.List(slices.Compact(names), maxNames)
+}
+
+// describe returns a clause such as `search "a", search "b" held both permits`, or "" if no holder is known.
+func (h *holders) describe(held []seenPermit, limit int, noun string) string {
+	who := h.names(held)
 	switch {
 	case len(held) == 0:
 		return ""

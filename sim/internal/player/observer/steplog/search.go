@@ -40,10 +40,14 @@ type admission struct {
 	permit      string // "permit" or "shared permit", if it has acquired one
 	held, limit int    // the number of permits held in that permit's bucket, and the bucket's limit
 
-	// inLimiter means that the search is in a plugin's limiter, which it has called at calledAt. waited is for how
-	// long, once the call has returned or the client's request has ended.
-	inLimiter        bool
-	calledAt, waited time.Duration
+	// isWaiting means that the search is in a plugin's limiter or a request queue, since the time waitsSince. waited is
+	// for how long, once the wait or the client's request has ended.
+	isWaiting          bool
+	waitsSince, waited time.Duration
+	// behind names the holders of the permits when the search joined a request queue, and ahead counts the searches that
+	// were in that queue. dissolved says why the search has left it without a permit.
+	behind, dissolved string
+	ahead             int
 
 	// triedBucket and triedLimit describe the local bucket in which the search has tried to acquire a permit.
 	// triedLimit is reset to 0 once [admission.localBucketWasFull] has recorded that bucket's holders.
@@ -73,7 +77,13 @@ func (a *admission) observe(e *history.Event, h *holders, current *lag) {
 	case probe.AcquireBegin:
 		a.triedBucket, a.triedLimit = h.nodes.Process(e.Node).Bucket(e.Bucket), e.Limit
 	case probe.LimiterCalled:
-		a.inLimiter, a.calledAt = true, e.At
+		a.isWaiting, a.waitsSince = true, e.At
+	case probe.Queued:
+		a.isWaiting, a.waitsSince = true, e.At
+		a.behind = cmp.Or(h.names(sightingsOf(h.nodes.Permits(a.triedBucket))), "other searches")
+		a.ahead = h.nodes.Queue(a.triedBucket).Len() - 1
+	case probe.Dequeued:
+		a.isWaiting, a.waited, a.dissolved = false, e.Values.Waited, history.WhyDissolved(e.Detail)
 	case probe.LimiterReturned:
 		a.endWait(e.At)
 	case probe.Acquired:
@@ -113,10 +123,10 @@ func (a *admission) observe(e *history.Event, h *holders, current *lag) {
 	}
 }
 
-// endWait ends the search's wait in a plugin's limiter, if it is still there.
+// endWait ends the search's wait in a plugin's limiter or a request queue, if it is still there.
 func (a *admission) endWait(at time.Duration) {
-	if a.inLimiter {
-		a.inLimiter, a.waited = false, at-a.calledAt
+	if a.isWaiting {
+		a.isWaiting, a.waited = false, at-a.waitsSince
 	}
 }
 
@@ -149,13 +159,15 @@ func (s *search) describe(r *repetition) {
 		return
 	}
 	own := s.admissions[0]
-	r.waited = own.waited
+	r.waited, r.behind, r.ahead = own.waited, own.behind, own.ahead
 	if own.permit != "" {
 		r.permit, r.held, r.bucket = own.permit, own.held, own.describeBucket()
 	}
 	clauses := own.whyNoPermit(s)
 	for _, part := range s.admissions[1:] {
-		r.waited = max(r.waited, part.waited)
+		if part.waited > r.waited {
+			r.waited, r.behind, r.ahead = part.waited, part.behind, part.ahead
+		}
 		if clause := part.describePart(); !slices.Contains(clauses, clause) {
 			clauses = append(clauses, clause)
 		}
@@ -184,6 +196,8 @@ func (a *admission) whyNoPermit(s *search) []string {
 		return []string{"over the limit, but admitted", join(a.holders...), a.miscounted}
 	case a.throttled:
 		return []string{join(a.holders...), a.miscounted}
+	case a.dissolved != "":
+		return []string{"started without a permit, because " + a.dissolved}
 	case a.monitored:
 		return []string{fmt.Sprintf("ran without a permit, because group %q is in monitor mode", a.group), join(a.holders...)}
 	case !served: // Give no reason, because the search may have failed before it reached the throttle.

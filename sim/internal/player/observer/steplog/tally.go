@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/internal/scenariotime"
 )
 
@@ -26,6 +27,7 @@ type resultKey struct {
 	noResponseReason string
 	node             string // the node that received the request, if the step has "via: leader"
 	permit, bucket   string // the words around the permit's number, such as `permit` and `of 2 in group "g"`
+	behind           string // the holders of the permits when the search joined a request queue, or ""
 	facts            string // further clauses
 }
 
@@ -34,7 +36,8 @@ type repetition struct {
 	resultKey
 	at, took time.Duration
 	held     int           // permits in the bucket, including the search's own; 0 if unknown
-	waited   time.Duration // in a plugin's limiter
+	waited   time.Duration // in a plugin's limiter or a request queue
+	ahead    int           // searches that were in that queue already
 	detail   string        // content of the response, which may differ every time
 }
 
@@ -44,7 +47,8 @@ type tally struct {
 	count               int
 	first               time.Duration
 	fastest, slowest    time.Duration
-	longestWait         time.Duration // in a plugin's limiter
+	longestWait         time.Duration
+	mostAhead           int
 	leastHeld, mostHeld int
 	lastDetail          string
 	detailVaries        bool
@@ -69,7 +73,7 @@ func (ts *tallies) add(r repetition) {
 	t.count++
 	t.first = min(t.first, r.at)
 	t.fastest, t.slowest = min(t.fastest, r.took), max(t.slowest, r.took)
-	t.longestWait = max(t.longestWait, r.waited)
+	t.longestWait, t.mostAhead = max(t.longestWait, r.waited), max(t.mostAhead, r.ahead)
 	t.leastHeld, t.mostHeld = min(t.leastHeld, r.held), max(t.mostHeld, r.held)
 	t.detailVaries = t.detailVaries || r.detail != t.lastDetail
 	t.lastDetail = r.detail
@@ -107,14 +111,19 @@ func (ts *tallies) describe(repeated bool) (texts []string) {
 }
 
 func (t *tally) describeWait() string {
-	wait := cmp.Or(roughly(t.longestWait), t.longestWait)
-	switch {
-	case wait == 0:
-		return ""
-	case t.count > 1:
-		return fmt.Sprintf("waited up to %v in the limiter", wait)
+	wait, upTo := cmp.Or(roughly(t.longestWait), t.longestWait), ""
+	if t.count > 1 {
+		upTo = "up to "
 	}
-	return fmt.Sprintf("waited %v in the limiter", wait)
+	switch {
+	case t.behind != "" && t.mostAhead > 0:
+		return fmt.Sprintf("waited %s%v behind %s and %[1]s%[4]s", upTo, wait, t.behind, english.Count(t.mostAhead, "waiting search"))
+	case t.behind != "":
+		return fmt.Sprintf("waited %s%v behind %s", upTo, wait, t.behind)
+	case wait > 0:
+		return fmt.Sprintf("waited %s%v in the limiter", upTo, wait)
+	}
+	return ""
 }
 
 func (t *tally) describePermit() string {

@@ -107,6 +107,7 @@ interface Bucket {
   principal: string;
   shared: boolean;
   held: number;
+  waiting?: number;
 }
 
 interface Outcome {

@@ -243,6 +243,7 @@ function bucketRow({node, bucket}) {
     bucket.by === 'group' ? 'whole group' : withTooltip(bucket.principal),
     withTooltip(group?.name ?? bucket.group),
     bucket.shared ? `shared, owner ${node.name}` : node.name,
-    limit ? `${number(bucket.held)} of ${number(limit)}` : `${number(bucket.held)}, under an earlier limit`,
+    (limit ? `${number(bucket.held)} of ${number(limit)}` : `${number(bucket.held)}, under an earlier limit`)
+      + (bucket.waiting ? `, ${number(bucket.waiting)} waiting` : ''),
     limit > 0 && h('div', {class: 'permits'}, h('div', {style: `width: ${Math.min(100, 100 * bucket.held / limit)}%`}))));
 }

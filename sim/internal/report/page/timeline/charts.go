@@ -29,11 +29,13 @@ type Bucket struct {
 	// WithUncounted adds to Held the permits of running searches that no owner counts any longer. Its value is 0
 	// while there are no such permits, and it is nil if there never are any. See [sharedHold].
 	WithUncounted []Point `json:"-"`
+	Waiting       []Point `json:"-"` // the searches in the bucket's request queue; nil if none ever waits
 
 	// [Run.SortIntoBins] sets the following fields. Peaks has the highest value of Held in each bin, and Uncounted how
 	// far that of WithUncounted lies above it. Peak and PeakWithUncounted are the highest values of the whole run.
 	Peaks             []BinValue `json:"peaks"`
 	Uncounted         []BinValue `json:"uncounted,omitzero"`
+	WaitingPeaks      []BinValue `json:"waiting,omitzero"` // the highest value of Waiting in each bin
 	Peak              int        `json:"peak"`
 	PeakWithUncounted int        `json:"peak_with_uncounted,omitempty"`
 
@@ -89,7 +91,7 @@ func newCharts(nodes *nodestate.Tracker, uncounted *uncountedPermits) *charts {
 }
 
 // followPermits records the numbers of permits that event i has changed. changed has the buckets that have gained
-// or lost permits.
+// or lost permits or waiters.
 func (cs *charts) followPermits(i int, at time.Duration, changed []nodestate.BucketID) {
 	for _, id := range changed {
 		key := bucketKey{hash: id.Hash}
@@ -98,6 +100,9 @@ func (cs *charts) followPermits(i int, at time.Duration, changed []nodestate.Buc
 		}
 		if b := cs.byKey[key]; b != nil {
 			b.Held = append(b.Held, pointAt(at, len(cs.nodes.Permits(id))))
+			if waiting := cs.nodes.Queue(id).Len(); waiting > 0 || b.Waiting != nil {
+				b.Waiting = withValue(b.Waiting, at, waiting)
+			}
 		}
 		if id.Process == nil {
 			cs.followUncounted(id.Hash, at)

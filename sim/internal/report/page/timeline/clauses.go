@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/internal/rarepath"
+	"github.com/wlmsim/wlmsim/internal/scenariotime"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/report/narration"
 	"github.com/wlmsim/wlmsim/wlm"
@@ -133,8 +135,12 @@ func (b *runBuilder) searchClause(i int, a *narration.Admission, c *Client) clau
 			return clause{} // Say nothing here, because the text for the rejection names the owner's reply.
 		}
 		return c.withBucket(a, clause{words: b.narrator.Words(i)})
-	case probe.Acquired:
+	case probe.Acquired, probe.Queued:
 		return c.withBucket(a, clause{words: b.narrator.Words(i)})
+	case probe.Dequeued:
+		if e.Detail != probe.Cancelled {
+			return clause{words: b.narrator.Words(i) + describeWait(e.At-a.QueuedAt, a), decides: true}
+		}
 	case probe.Observed:
 		return clause{words: b.narrator.Words(i), decides: true}
 	case probe.AcquireRollback:
@@ -154,6 +160,14 @@ func (b *runBuilder) searchClause(i int, a *narration.Admission, c *Client) clau
 		}
 	}
 	return clause{words: b.narrator.Words(i)}
+}
+
+// describeWait returns the words that follow the end of a wait in a request queue, such as " after 4s".
+func describeWait(waited time.Duration, a *narration.Admission) string {
+	if a.Dissolved != "" { // The words before these end in a reason.
+		return ", after a wait of " + scenariotime.Format(waited)
+	}
+	return " after " + scenariotime.Format(waited)
 }
 
 // rejection says why a search is throttled. The event of a rejection describes only the node's own bucket, so the

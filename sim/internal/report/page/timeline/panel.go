@@ -48,6 +48,8 @@ type Holders struct {
 	More    int      `json:"more,omitempty"`
 	Changed bool     `json:"changed,omitempty"`
 	Limit   string   `json:"limit"` // such as "limit 2 per username"
+	// Waiting has the searches in the bucket's request queue, or is nil. Its Limit is "".
+	Waiting *Holders `json:"waiting,omitempty"`
 }
 
 // panels follows the nodes through all events, and describes them on request.
@@ -138,6 +140,9 @@ func (p *panels) group(process *nodestate.Process, name string, f focus) Group {
 	for _, b := range listed {
 		h := holdersOf(b, f.since)
 		h.Limit = describeLimitOf(b, p.by[b.Hash], limit, known)
+		if q := p.nodes.Queue(b.BucketID); q != nil {
+			h.Waiting = &Holders{Names: q.Oldest(maxListed), More: max(0, q.Len()-maxListed), Changed: q.Changed > f.since}
+		}
 		g.Buckets = append(g.Buckets, h)
 	}
 	if uncounted.Names != nil {
@@ -187,7 +192,7 @@ func describeLimits(limit result.GroupLimit, known bool) string {
 	case parts == nil:
 		return "no limit"
 	}
-	return strings.Join(parts, " and ") + per(limit.By) + ifMonitored(limit)
+	return strings.Join(parts, " and ") + per(limit.By) + describeExcess(limit)
 }
 
 // describeLimitOf returns the text about the limit that is shown beside the holders of a bucket. The holders keep
@@ -208,12 +213,16 @@ func describeLimitOf(b *nodestate.Bucket, by cluster.Attribute, limit result.Gro
 	case len(b.Permits) > most:
 		noun = "over the " + noun
 	}
-	return noun + " " + strconv.Itoa(most) + per(by) + ifMonitored(limit)
+	return noun + " " + strconv.Itoa(most) + per(by) + describeExcess(limit)
 }
 
-func ifMonitored(limit result.GroupLimit) string {
-	if limit.Monitored {
+// describeExcess says what becomes of a search over a limit. It returns "" if that search simply gets 429.
+func describeExcess(limit result.GroupLimit) string {
+	switch {
+	case limit.Monitored:
 		return " (only monitored)"
+	case limit.Queue > 0:
+		return fmt.Sprint(", queue of ", limit.Queue)
 	}
 	return ""
 }

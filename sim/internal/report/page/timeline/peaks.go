@@ -13,6 +13,9 @@ type BinValue [2]int
 func (b *Bucket) binPermits(a *Attempts) {
 	held := peakInEachBin(b.Held, a)
 	b.Peaks, b.Peak = changesIn(held), slices.Max(held)
+	if b.Waiting != nil {
+		b.WaitingPeaks = changesIn(peakInEachBin(b.Waiting, a))
+	}
 	if b.WithUncounted == nil {
 		return
 	}

@@ -1,0 +1,177 @@
+package world_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/internal/testenv"
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/world"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+const queuedGroup = "profile: \"3.11\"\ngroups: {g: {node_limit: 1, queue: 5}}\n"
+
+// The shares are those of "impatient clients" in the recordings' observed.jsonl.
+func TestImpatientClientsAreServedAsOnARealNode(t *testing.T) {
+	testenv.Slow(t)
+	for queue, real := range map[string]float64{"none": 0.49, "20": 0.63, "200": 0.13} {
+		r := requirePassed(t, `
+profile: "3.11"
+cluster: {nodes: 1, latency: 0s}
+groups: {g: {node_limit: 5, queue: `+queue+`}}
+load: {app: {group: g, for: 2m, rate: 40/s, takes: 200ms, cancel_after: 2s}}
+`)
+		require.InDelta(t, real, r.Searches.Share(r.Searches.Served), 0.07, "queue: %s", queue)
+		require.Equal(t, queue == "200", len(r.Notes) == 1, "only the long queue gets the note on impatient clients: %v", r.Notes)
+	}
+}
+
+// One permit, random arrivals and a fixed service time make an M/D/1 queue, whose mean wait has a formula.
+func TestMeanWaitIsThatOfThePollaczekKhinchineFormula(t *testing.T) {
+	testenv.Slow(t)
+	const utilization, serviceMS = 0.6, 100.0
+	r := requirePassed(t, `
+profile: "3.11"
+cluster: {nodes: 1, latency: 0s}
+groups: {g: {node_limit: 1, queue: 1000}}
+load: {app: {group: g, for: 30m, rate: 6/s, takes: 100ms}}
+`)
+	s := r.Loads["app"]
+	require.InEpsilon(t, utilization, s.Share(s.Queued), 0.05)
+	require.InEpsilon(t, utilization*serviceMS/(2*(1-utilization)), s.Wait.Mean*s.Share(s.Queued), 0.12)
+	require.EqualValues(t, s.Queued, r.Groups["g"].Queue.Completions)
+	require.InEpsilon(t, s.Wait.Mean*float64(s.Queued), r.Groups["g"].Queue.WaitMillis, 0.001)
+}
+
+func TestRowsSayHowAWaitEnded(t *testing.T) {
+	for _, row := range []struct{ step, want string }{
+		{"put_group: g, node_limit: 3", `waited 2s behind search "a" and 1 waiting search; permit 3 of 3`},
+		{"put_group: g, by: username", `started without a permit, because the group's "by" was changed`},
+		{"put_group: g, resiliency_mode: monitor", "started without a permit, because the group went into monitor mode"},
+		{"put_group: g, node_limit: none", "started without a permit, because the group's node_limit was removed"},
+		{"delete_group: g", "started without a permit, because the group was deleted"},
+		{"put_settings: {wlm.workload_group.mode: disabled}", "started without a permit, because workload management was no longer enabled"},
+		{"put_group: g, queue: none", `waited 18s behind search "a" and 1 waiting search; permit 1 of 1`},
+		{"end: c", `waited 2s behind search "a" and 1 waiting search`},
+	} {
+		r := requirePassed(t, queuedGroup+`
+cluster: {nodes: 1, latency: 0s}
+steps:
+  - {at: 1s, search: a, user: u, group: g, takes: 10s}
+  - {at: 2s, search: b, user: u, group: g, takes: 10s}
+  - {at: 3s, search: c, user: u, group: g, takes: 10s}
+  - {at: 5s, `+row.step+"}")
+		require.Contains(t, strings.Join(r.StepRows[2].Results, "\n"), row.want, row.step)
+		require.Equal(t, 2, r.Searches.Queued, row.step)
+	}
+}
+
+func TestExpressionsReadTheWaits(t *testing.T) {
+	r := requirePassed(t, queuedGroup+`
+cluster: {nodes: 1, latency: 0s}
+load:
+  early: {group: g, burst: 7, from: 1s, takes: 1s}
+  multi: {group: g, burst: 1, searches: 3, from: 10s, takes: 1s}
+steps:
+  - {at: 1500ms, get_stats: g, expect: [queue.current == 5, queue.rejections == 1]}
+  - {at: 20s, search: items, searches: 2, group: g, takes: 1s, expect: "999ms < items[0].waited + items[1].waited < 1001ms"}
+expect:
+  - load.early.queued == 5 and load.early.throttled == 1
+  - 2.99s < load.early.wait.median < 3.01s and 4.99s < load.early.wait.max < 5.01s
+  - load.early.from(2s).sent == 0 and 2.99s < load.early.until(2s).wait.mean < 3.01s
+  - load.multi.queued == 2
+  - 18990 < stats.g.queue.wait_time_in_millis < 19010
+  - state.m1.groups.g.queue == 5
+  - never: stats.g.queue.current > 5
+`)
+	require.Equal(t, 8, r.Searches.Queued)
+	require.Equal(t, result.Causes{QueueFull: 1}, r.Searches.Causes)
+
+	var explained []string
+	for _, e := range r.Timeline.Explanations {
+		explained = append(explained, fmt.Sprintf("%d waited, %d throttled: %s", e.Queued, e.Throttled, e.Description))
+	}
+	require.Contains(t, explained[0], `5 waited, 0 throttled: Group "g" reached its limit on m1. Load "early" held the only permit`)
+	require.Contains(t, explained[2], `0 waited, 1 throttled: Group "g" reached its limit on m1, and the request queue was full.`)
+}
+
+func TestAWaitThatIsAlmostTheExpectedOneIsNotRounded(t *testing.T) {
+	r := run(t, queuedGroup+`
+cluster: {nodes: 1, latency: 0s}
+steps:
+  - {at: 1s, search: a, group: g, takes: 1000010us}
+  - {at: 1s, search: b, group: g, expect: waited == 1s}`)
+	i := slices.IndexFunc(r.Checks, func(c result.Check) bool { return c.Verdict == check.Failed })
+	require.Regexp(t, `waited is 1\.0000\d+s, expected 1s`, r.Checks[i].Message)
+}
+
+func TestNeverSeesAQueueThatIsBrieflyLong(t *testing.T) {
+	r := run(t, queuedGroup+"load: {app: {group: g, via: m1, burst: 4, takes: 1s}}\nexpect: [never: stats.g.queue.current > 2]")
+	require.Equal(t, check.Failed, r.Verdict)
+}
+
+func TestBacklogSurvivesEachFault(t *testing.T) {
+	testenv.Slow(t)
+	for _, fault := range []string{
+		"crash: c1, for: 5s", "crash: d1", "crash: leader, for: 5s", "leave: c1", "pause: c1, for: 5s", "pause: d1, for: 5s",
+		"link: [c1, rest], loss: 1, for: 20s", "delay: applier.published, node: c1, for: 5s", "delay: wlm.queued, node: c1, for: 3s",
+		"delay: wlm.dequeued, node: c1, for: 3s",
+	} {
+		t.Run(fault, func(t *testing.T) {
+			t.Parallel()
+			r := run(t, `
+profile: "3.11"
+cluster: {coordinators: 1}
+groups: {g: {node_limit: 3, queue: 40}}
+load: {app: {group: g, via: c1, rate: 25/s, for: 15s, takes: 200ms, cancel_after: 4s}}
+steps:
+  - {at: 4900ms, expect: stats.c1.g.queue.current > 5}
+  - {at: 5s, `+fault+`}
+  - {at: 6s, put_group: g, node_limit: 2, via: m2, allow_no_effect: true}
+`)
+			require.Equal(t, check.Passed, r.Verdict, r.Summary)
+			require.Zero(t, r.Groups["g"].Queue.Current)
+		})
+	}
+}
+
+func TestQueueIsRefusedWhereItCannotWork(t *testing.T) {
+	for text, want := range map[string]string{
+		"groups: {g: {node_limit: 1, queue: 5}}":                   `f.yaml:1:36: group "g" has a queue, but these nodes have no request queue: use profile "3.11"`,
+		"steps: [{at: 1s, put_group: g, node_limit: 1, queue: 5}]": `use profile "3.11"`,
+		"remotes: {far: {groups: {g: {node_limit: 1, queue: 5}}}}": `use profile "3.11"`,
+		queuedGroup + "switches: {acquire: rollback}":              "remove the switch or the queue",
+	} {
+		f, err := scenario.Parse("f.yaml", []byte(text))
+		require.NoError(t, err)
+		_, err = world.Run(f, world.Options{})
+		require.ErrorContains(t, err, want)
+	}
+
+	requirePassed(t, `
+groups: {g: {node_limit: 1, queue: none}}
+steps:
+  - {at: 1s, put_group: g, queue: 5, expect: [400, error.reason == "queue is not a valid object in WorkloadGroup"]}
+  - {at: 2s, put_group: g, node_limit: 2, queue: none, expect: 200}
+`)
+}
+
+func TestQueueBesideASharedLimitGetsAWarning(t *testing.T) {
+	r := run(t, "profile: \"3.11\"\ngroups: {g: {node_limit: 1, shared_limit: 1, queue: 5}}\nsteps: [{at: 1s, search: a, group: g}]")
+	require.Len(t, r.Warnings, 1)
+	require.Contains(t, r.Warnings[0].Message, "a shared_limit turns the queue off")
+}
+
+func TestProfile311TakesTheExpectationsOf310UnlessItHasItsOwn(t *testing.T) {
+	under311 := func(o *world.Options) { o.Profile = wlm.Profile311 }
+	const file = "profile: reviewed\nsteps: [{at: 1s, search: a}]\nexpect: [a == 500]\n"
+	require.Equal(t, check.Passed, run(t, file+"under: {3.10: [a == 200]}", under311).Verdict)
+	require.Equal(t, check.Failed, run(t, file+"under: {3.10: [a == 200], 3.11: [a == 429]}", under311).Verdict)
+}
