@@ -95,7 +95,7 @@ func (q *queues) acquireOrJoin(a *attempt, p *Permit) (ok bool) {
 	case a.queueSize == 0:
 		return false
 	case q.lengthLocked(a.key) >= a.queueSize, q.inGroup[a.key.group] >= cluster.MaxQueued:
-		a.queueFull = true
+		a.queueFull, a.groupFull = true, q.lengthLocked(a.key) < a.queueSize
 	default:
 		q.joinLocked(a, p)
 		return false

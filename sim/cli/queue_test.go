@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"net/http"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,7 +16,6 @@ import (
 	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/internal/live/control"
 	"github.com/wlmsim/wlmsim/sim/internal/player/load"
-	"github.com/wlmsim/wlmsim/sim/internal/sizing/importer"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/wlm"
 )
@@ -111,6 +111,38 @@ func TestRecordingKeepsAQueueAndTakesNoWaitForServiceTime(t *testing.T) {
 	require.Less(t, replayed.Latency.Max-replayed.Wait.Max, replayed.Wait.Max/2)
 }
 
+// Under profile 3.11, a count goes on after its client has left.
+func TestRecordingTakesAnAbandonedCountAsServed(t *testing.T) {
+	r := startRecorded(t, "--profile", "3.11")
+	id := r.limit("g", "1 --queue 3")
+	giveUp := r.occupy(id, "")
+	ctx, leave := context.WithCancel(t.Context())
+	var client sync.WaitGroup
+	client.Go(func() {
+		r.client.DoAt(ctx, r.Nodes[1].URL, load.Message{Method: http.MethodGet, Path: "/logs/_count", Group: id})
+	})
+	r.await(func(s *control.Status) bool { return s.Node("m2").Groups[0].Waiting == 1 })
+	leave()
+	client.Wait()
+	giveUp()
+	r.await(func(s *control.Status) bool { return s.Node("m2").Served == 1 })
+
+	r.finish()
+	require.Equal(t, 1, r.run(0).Searches.Served)
+}
+
+func TestSizeRefusesTheQueueOfAnyStep(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "queue.yaml")
+	require.NoError(t, os.WriteFile(path, []byte(`
+profile: "3.11"
+groups: {g: {node_limit: 1}}
+load: {app: {group: g, rate: 20/s, for: 5s}}
+steps: [{at: 1s, put_group: g, queue: 100, allow_no_effect: true}]`), 0o600))
+	code, _, errs := command("size", path, "--goal", "g.throttled < 1%")
+	require.Equal(t, exitUsage, code, errs)
+	require.Contains(t, errs, "has a queue")
+}
+
 func TestImportKeepsAQueueAndTakesNoWaitForServiceTime(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
@@ -130,12 +162,13 @@ func TestImportKeepsAQueueAndTakesNoWaitForServiceTime(t *testing.T) {
 	}
 	c.await(func(s *control.Status) bool { return s.Node("m1").Served > 10 })
 
-	seen, err := importer.Watch(t.Context(), importer.Login{URL: c.Nodes[0].URL}, 3*time.Second, func(time.Duration) {})
-	require.NoError(t, err)
-	require.InDelta(t, 1, seen.InFlight, 1, "nine of the ten clients wait")
+	code, _, errs := command("import", c.Nodes[0].URL, "--for", "3s", "-o", filepath.Join(t.TempDir(), "counted.yaml"))
+	require.Zero(t, code, errs)
+	require.Contains(t, strings.Join(strings.Fields(errs), " "), "so their duration is estimated from shard counters")
+	require.Contains(t, errs, "next: wlmsim run ")
 
 	path := filepath.Join(t.TempDir(), "polled.yaml")
-	code, _, errs := command("import", c.Nodes[0].URL, "--poll", "--for", "2s", "-o", path)
+	code, _, errs = command("import", c.Nodes[0].URL, "--poll", "--for", "2s", "-o", path)
 	require.Zero(t, code, errs)
 	require.Contains(t, strings.Join(strings.Fields(errs), " "), "the import cannot tell a wait from service time")
 	f, err := scenario.Read(path)

@@ -12,19 +12,33 @@ import (
 // counts as blocked too. When nothing else is left to run, the explorer ends one hold, and then schedules the
 // hand-over of the permit like any other steps.
 
-// trackWaitersLocked keeps x.queued up to date.
+// localBucket is a bucket of node_limit on one node.
+type localBucket struct {
+	node string
+	hash uint64
+}
+
+// trackWaitersLocked keeps x.queued and the buckets of x.holds up to date.
 func (x *execution) trackWaitersLocked(e *history.Event) {
+	bucket := localBucket{e.Node, e.Bucket}
 	switch probe.Step(e.Kind) {
+	case probe.Acquired:
+		if h := x.holds[searchname.Request(e.Search)]; h != nil {
+			h.buckets = append(h.buckets, bucket)
+		}
 	case probe.Queued:
 		if x.queued == nil {
-			x.queued = map[string]int{}
+			x.queued = map[string][]localBucket{}
 		}
-		x.queued[searchname.Request(e.Search)]++
+		request := searchname.Request(e.Search)
+		x.queued[request] = append(x.queued[request], bucket)
 		x.notify()
 	case probe.Dequeued:
-		if request := searchname.Request(e.Search); x.queued[request] > 1 {
-			x.queued[request]--
-		} else {
+		request := searchname.Request(e.Search)
+		if i := slices.Index(x.queued[request], bucket); i >= 0 {
+			x.queued[request] = slices.Delete(x.queued[request], i, i+1)
+		}
+		if len(x.queued[request]) == 0 {
 			delete(x.queued, request)
 		}
 	case history.RequestAnswered:
@@ -40,14 +54,28 @@ func (x *execution) blockedClientsLocked() int {
 	return x.heldClients + len(x.queued)
 }
 
-// releaseHoldForWaiters ends the first hold that blocks a search, provided that some search waits in a request queue.
-// It reports whether it has done so.
+// releaseHoldForWaiters ends the first hold behind which a search waits in a request queue. It reports whether there
+// was one.
 func (x *execution) releaseHoldForWaiters() bool {
 	x.mu.Lock()
-	i := slices.IndexFunc(x.heldSearchIDs, func(id string) bool { return len(x.queued) > 0 && x.holds[id] != nil && x.holds[id].arrived })
+	i := slices.IndexFunc(x.heldSearchIDs, x.blocksWaiterLocked)
 	x.mu.Unlock()
 	if i >= 0 {
 		x.releaseHold(x.heldSearchIDs[i])
 	}
 	return i >= 0
+}
+
+// blocksWaiterLocked reports whether a search has blocked at its hold with a permit of a bucket that has waiters.
+func (x *execution) blocksWaiterLocked(id string) bool {
+	h := x.holds[id]
+	if h == nil || !h.arrived {
+		return false
+	}
+	for _, awaited := range x.queued {
+		if slices.ContainsFunc(awaited, func(b localBucket) bool { return slices.Contains(h.buckets, b) }) {
+			return true
+		}
+	}
+	return false
 }

@@ -53,7 +53,7 @@ func (q QueueSize) cluster() *cluster.Queue {
 type groupDefinition struct {
 	path, setPath string // such as steps[0], and the same place as --set names it: steps.1
 	group         *Group
-	// mayFail is set for a step with expect or allow_no_effect, which may provoke an error on purpose.
+	// mayFail is set for a step that expects status 400 or has allow_no_effect.
 	mayFail bool
 }
 
@@ -67,7 +67,8 @@ func (f *File) groupDefinitions() (all []groupDefinition) {
 	addStep := func(list string, i int, a *Action) {
 		if a.PutGroup != nil {
 			path, setPath := fmt.Sprintf("%s[%d]", list, i), fmt.Sprintf("%s.%d", list, i+1)
-			all = append(all, groupDefinition{path, setPath, &a.PutGroup.Group, a.AllowNoEffect || len(a.Expect) > 0})
+			expects400 := slices.ContainsFunc(a.Expect, func(e Expression) bool { return strings.Contains(string(e), "400") })
+			all = append(all, groupDefinition{path, setPath, &a.PutGroup.Group, a.AllowNoEffect || expects400})
 		}
 	}
 
@@ -98,11 +99,16 @@ func (f *File) HasQueue() bool {
 
 // RefuseQueues returns [ValidationErrors] with an error for each request queue that the file sets, or nil if it sets
 // none or why is nil. why says why there can be no queue, and what to do. In it, "groups.NAME" stands for the
-// place of the queue, as --set names it. A step that expects its error is allowed.
-func (f *File) RefuseQueues(why error) error {
+// place of the queue, as --set names it. A step that expects its error is allowed, since the nodes reject it.
+func (f *File) RefuseQueues(why error) error { return f.refuseQueues(why, true) }
+
+// RefuseEveryQueue is like [File.RefuseQueues], for nodes that would accept the queue of any step.
+func (f *File) RefuseEveryQueue(why error) error { return f.refuseQueues(why, false) }
+
+func (f *File) refuseQueues(why error, nodesReject bool) error {
 	var refused ValidationErrors
 	for _, d := range f.groupDefinitions() {
-		if why != nil && d.group.Queue > 0 && !d.mayFail {
+		if why != nil && d.group.Queue > 0 && !(nodesReject && d.mayFail) {
 			advice := strings.ReplaceAll(why.Error(), "groups.NAME", d.setPath)
 			refused = append(refused, f.ErrorAt(d.path+".queue", "group %q has a queue, but %s", d.group.Name, advice))
 		}

@@ -175,3 +175,49 @@ func TestProfile311TakesTheExpectationsOf310UnlessItHasItsOwn(t *testing.T) {
 	require.Equal(t, check.Passed, run(t, file+"under: {3.10: [a == 200]}", under311).Verdict)
 	require.Equal(t, check.Failed, run(t, file+"under: {3.10: [a == 200], 3.11: [a == 429]}", under311).Verdict)
 }
+
+func TestWaitedCoversARemoteClusterAndAClientThatLeft(t *testing.T) {
+	const file = queuedGroup + `
+cluster: {nodes: 1, latency: 0s}
+remotes:
+  far: {cluster: {nodes: 1}, groups: {guests: {node_limit: 1, queue: 2}}, rules: {logs: {group: guests, indices: [logs]}}}
+steps:
+  - {at: 12s, search: a, index: "far:logs", takes: 2s}
+  - {at: 12500ms, search: b, index: "far:logs", takes: 1s, expect: 1.4s < waited < 1.6s}
+  - {at: 20s, search: long, group: g, takes: 5s}
+  - {at: 21s, search: leaves, group: g}
+  - {at: 22s, end: leaves}
+  - {at: 23s, expect: 999ms < leaves.waited < 1001ms}
+`
+	requirePassed(t, file)
+	r := run(t, file+`  - {at: 30s, search: items, searches: 2, index: "far:logs", expect: "items[1].waited == 0s"}`)
+	require.Equal(t, check.Inconclusive, r.Verdict)
+}
+
+func TestExplanationsOfAQueueClaimOnlyWhatIsKnown(t *testing.T) {
+	for _, row := range []struct{ file, want, never string }{
+		{`
+cluster: {coordinators: 1}
+load: {l: {group: g, burst: 4, takes: 100ms, from: 1s}}
+steps: [{at: 1050ms, link: [c1, rest], loss: 1, for: 10s}]`, "A fault began during all of them", "these 429s"},
+		{`
+cluster: {nodes: 1, latency: 0s}
+load: {l: {group: g, rate: 20/s, for: 5s, takes: 100ms}}
+steps: [{at: 1s, delay: wlm.dequeued, node: all, by: 200ms, for: 2s}]`, "the request queue was full", "The throttle still counted them"},
+		{`
+cluster: {nodes: 1, latency: 0s}
+load: {a: {user: a, group: g, burst: 601, from: 1s, takes: 10ms}, b: {user: b, group: g, burst: 500, from: 1s, takes: 10ms}}
+steps: [{at: 0s, put_group: g, by: username, queue: 600}]`, "together had the 1000 waiters", "the request queue was full"},
+	} {
+		explained := fmt.Sprint(requirePassed(t, queuedGroup+row.file).Timeline.Explanations)
+		require.Contains(t, explained, row.want)
+		require.NotContains(t, explained, row.never)
+	}
+}
+
+func TestNoteOnImpatienceUsesTheShorterTimeout(t *testing.T) {
+	r := requirePassed(t, queuedGroup+`
+cluster: {nodes: 1, latency: 0s}
+load: {app: {group: g, rate: 20/s, for: 5s, takes: 300ms, cancel_after: 1s, retry: {attempts: 2, timeout: 30s}}}`)
+	require.Contains(t, fmt.Sprint(r.Notes), "leave after 1s")
+}

@@ -55,8 +55,12 @@ func (a Answer) whyAbsent(field string) string {
 }
 
 func (a SearchAnswer) whyAbsent(field string) string {
-	// Even an error response has shard counts if it lists the failed shards.
-	if field == "shards" && a.Shards.Total > 0 {
+	switch {
+	case field == "shards" && a.Shards.Total > 0: // Even an error response has shard counts if it lists the failed shards.
+		return ""
+	case field == "waited" && a.WhyWaitIsUnknown != "":
+		return "has no known wait, because " + a.WhyWaitIsUnknown
+	case field == "waited" && a.Waited > 0: // The client has left, or the node has crashed.
 		return ""
 	}
 	return a.Answer.whyAbsent(field)

@@ -31,8 +31,11 @@ type SearchAnswer struct {
 	// Permit is true if the search acquired a throttle permit and succeeded. A failed search does not report its
 	// permit.
 	Permit bool `expr:"permit"`
-	// Waited is how long the search waited in a request queue, whether or not it succeeded afterwards.
-	Waited   time.Duration   `expr:"waited"`
+	// Waited is how long the search waited in a request queue, whether or not it succeeded afterwards. If it has waited
+	// in several clusters, this is the longest wait. It has no value if WhyWaitIsUnknown is set.
+	Waited           time.Duration `expr:"waited"`
+	WhyWaitIsUnknown string        `expr:"-"`
+
 	TimedOut bool            `expr:"timed_out"`
 	Shards   ShardsSummary   `expr:"shards"`
 	Clusters ClustersSummary `expr:"clusters"`

@@ -1,6 +1,7 @@
 package observer
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -57,7 +58,8 @@ func (rep *Reporter) queueNotes(r *result.Result) (notes []result.Warning) {
 func noteOnImpatience(spec *scenario.Load, s result.Searches) string {
 	patience := time.Duration(spec.CancelAfter)
 	if spec.Retry != nil && spec.Retry.Timeout > 0 {
-		patience = time.Duration(spec.Retry.Timeout)
+		timeout := time.Duration(spec.Retry.Timeout)
+		patience = min(cmp.Or(patience, timeout), timeout)
 	}
 	if s.GaveUp == 0 || s.Wait == nil {
 		return ""

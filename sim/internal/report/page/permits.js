@@ -74,7 +74,7 @@ function drawPermits(box, all, clock, cutOff) {
     !!b.waiting && {label: 'searches waiting', stroke: '--owner', width: 2, values: known(expanded(b.waiting, clock)), steps: true, gaps: true},
     b.limit.some(([, limit]) => limit > 0) && {label: 'limit', stroke: '--ink', dash: [5, 4], width: 1.5, values: known(limitIn(b.limit, clock)), steps: true, gaps: true},
     !!b.monitored && {label: 'limit, only monitored', stroke: '--shared', dash: [5, 4], width: 2.5, values: known(limitIn(b.monitored, clock)), steps: true, gaps: true},
-  ], 110, [0, Math.max(...[...b.limit, ...b.monitored ?? []].map(([, limit]) => limit))]);
+  ], 110, b.waiting ? undefined : [0, Math.max(...[...b.limit, ...b.monitored ?? []].map(([, limit]) => limit))]);
   /** @type {(some: RunBucket[], kind: string) => unknown[]} */
   const charts = (some, kind) => [
     some.length > chartedBuckets && h('p', {class: 'soft'}, `The ${chartedBuckets} of ${number(some.length)} buckets with the most ${kind}.`),

@@ -9,7 +9,7 @@ import (
 )
 
 // counts holds the cumulative search statistics of one index, one node, or one workload group on a node.
-// For a group, millis is the time that its searches have waited in a request queue, and waits counts those waits.
+// For a group, waits counts the waits in its request queues.
 type counts struct {
 	total, millis, fetches, throttled, waits int64
 	waiting                                  int64 // This one is no counter: the group's searches that wait now.
@@ -158,7 +158,7 @@ func (w *watcher) readGroupStats() {
 		for id, g := range n.Groups {
 			r.counts[node+" "+id] = counts{
 				total: g.Completions, throttled: g.Throttled,
-				millis: int64(g.Queue.WaitMillis), waits: int64(g.Queue.Completions), waiting: int64(g.Queue.Current),
+				waits: int64(g.Queue.Completions), waiting: int64(g.Queue.Current),
 			}
 		}
 	}

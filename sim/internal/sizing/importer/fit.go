@@ -41,7 +41,11 @@ func (d *Draft) fit(simulate func(*scenario.File) (time.Duration, error)) error 
 	want := d.cluster.Took
 	if want == 0 {
 		d.setShardTimes(usualSpread, 1)
-		d.warn("the nodes do not count whole searches (search.request_stats_enabled), so their rate and duration are estimated from shard counters and not checked")
+		if d.cluster.waits > 0 {
+			d.warn("searches waited in a request queue, and the import cannot tell a wait from service time, so their duration is estimated from shard counters and not checked")
+		} else {
+			d.warn("the nodes do not count whole searches (search.request_stats_enabled), so their rate and duration are estimated from shard counters and not checked")
+		}
 		return nil
 	}
 

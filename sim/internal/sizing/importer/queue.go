@@ -13,13 +13,17 @@ import (
 func (d *Draft) chooseProfile() {
 	hasQueue := slices.ContainsFunc(d.cluster.Groups, func(g Group) bool { return g.Queue.Size() > 0 })
 	for _, p := range wlm.Profiles() { // The newest is first.
-		isOlder := func(n Node) bool { return slices.Compare(releaseOf(n.version), releaseOf(p.Version)) < 0 }
+		// A higher major version, such as 7.10, is that of Elasticsearch, or of a node that pretends to be one.
+		lacksIt := func(n Node) bool {
+			has, wanted := releaseOf(n.version), releaseOf(p.Version)
+			return has[0] != wanted[0] || has[1] < wanted[1]
+		}
 		switch {
 		case p.IsDefault():
 			return
 		case hasQueue && p.Switches.CheckQueue() == nil:
 			d.notes["profile"] = "measured: a group has a request queue"
-		case len(d.cluster.Nodes) > 0 && !slices.ContainsFunc(d.cluster.Nodes, isOlder):
+		case len(d.cluster.Nodes) > 0 && !slices.ContainsFunc(d.cluster.Nodes, lacksIt):
 			d.notes["profile"] = "measured: the version of the nodes"
 		default:
 			continue
@@ -36,23 +40,17 @@ func releaseOf(version string) []int {
 	return release
 }
 
-// waits is what the counters of all request queues show about a measurement.
-type waits struct {
-	count int64   // the waits that ended during the measurement, and those that still lasted at its end
-	mean  float64 // the mean number of searches that waited
-}
-
-func (w *watcher) measureWaits() (all waits) {
+// countWaits counts the waits in request queues that ended during the measurement, or still lasted at its end.
+func (w *watcher) countWaits() (count int) {
 	for _, g := range w.Groups {
 		for _, n := range w.Nodes {
 			key := n.id + " " + g.ID
 			if sum := sumOf(w.groupStats.increases(key)); sum.seconds > 0 {
-				all.count += sum.waits + w.groupStats[len(w.groupStats)-1].counts[key].waiting
-				all.mean += float64(sum.millis) / 1000 / sum.seconds // This is Little's law.
+				count += int(sum.waits + w.groupStats[len(w.groupStats)-1].counts[key].waiting)
 			}
 		}
 	}
-	return all
+	return count
 }
 
 // noteWaits records that the durations of the replayed searches include waits in a request queue, unless the counters
@@ -62,7 +60,7 @@ func (d *Draft) noteWaits() {
 	hasQueue := slices.ContainsFunc(d.File.Groups, func(g scenario.Group) bool { return g.Queue > 0 && g.NodeLimit > 0 })
 	switch wereCounted := d.requests.polled && c.Skipped["group stats"] == ""; {
 	case wereCounted:
-		d.distortions.count(scenario.LogWaits, int(c.waits.count))
+		d.distortions.count(scenario.LogWaits, c.waits)
 	case hasQueue && !slices.Contains(d.requests.missingFields(), "durations"):
 		d.distortions.add(scenario.Distortion{Kind: scenario.LogWaits})
 	}

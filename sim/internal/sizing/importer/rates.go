@@ -93,9 +93,9 @@ func (w *watcher) measure() {
 			w.idle = append(w.idle, x)
 		}
 	}
-	w.waits = w.measureWaits()
-	w.InFlight = max(0, w.InFlight-w.waits.mean)
-	if w.Searches > 0 {
+	// The counted latencies include waits in a request queue. Subtracting the queue's own counter would be wrong: it
+	// includes cancelled searches, and counts a wait before its search has ended.
+	if w.waits = w.countWaits(); w.Searches > 0 && w.waits == 0 {
 		w.Took = time.Duration(w.InFlight / w.Searches * float64(time.Second))
 	}
 	w.measureGroups()

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/wlmsim/wlmsim/internal/throttleby"
+	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -23,12 +24,17 @@ func (t *tally) describe(b *result.FullBucket, about topic) string {
 	if about.leaked {
 		leak = "Yet some permits were free. The throttle still counted them, although their searches had ended."
 	}
+	var fault string
+	if share := ratio(t.metFault, t.throttled); share >= notable {
+		fault = "That was so when the waits began. A fault began during " + quantity(share) + " of them, and may have prolonged them."
+	}
 	return paragraph(
 		t.describeLimit(b, about),
 		t.describeHolders(b, about),
 		leak,
-		sentenceFor(b.OutdatedShare, b.Outdated),
-		t.room.describe(t.lastInspected, b.Nodes),
+		about.sentenceFor(b.OutdatedShare, b.Outdated),
+		t.room.describe(t.lastInspected, b.Nodes, about),
+		fault,
 	)
 }
 
@@ -61,6 +67,8 @@ func (t *tally) describeLimit(b *result.FullBucket, about topic) string {
 		return fmt.Sprintf("%s got no shared permit%s, because %s.", who, ofGroup, describeOwner(b, owners))
 	case b.OwnerState != "":
 		return fmt.Sprintf("%s %s and got no shared permit, because %s.", who, local, describeOwner(b, owners))
+	case about.groupFull:
+		return fmt.Sprintf("%s %s, and %s.", who, local, history.GroupQueuesFull)
 	case about.queueFull:
 		return fmt.Sprintf("%s %s, and the request queue was full.", who, local)
 	case b.Owners == nil:

@@ -22,7 +22,8 @@ type localRequest struct {
 
 // sawStep must be called with each step that begins a request for a node_limit permit, or can show that it was
 // denied. all has the permits that searches hold. A granted request gets no such second step, because
-// [Tracker.acquire] removes it from l.pending.
+// [Tracker.acquire] removes it from l.pending. A search in a request queue stays pending, since it gets its permit
+// before it can report that.
 func (l *leaks) sawStep(e *probe.Event, all buckets) {
 	search := searchID{e.Node, e.Search}
 	if e.Step == probe.AcquireBegin {
@@ -32,9 +33,10 @@ func (l *leaks) sawStep(e *probe.Event, all buckets) {
 		l.pending[search] = localRequest{id, l.begun + free}
 		return
 	}
-	r, requested := l.pending[search]
-	delete(l.pending, search)
-	if requested && l.begun < r.fullAt {
+	if r, requested := l.pending[search]; requested && e.Step != probe.Dequeued && l.begun < r.fullAt {
 		l.found[r.bucket] = true
+	}
+	if getsPermit := e.Values.Granted && !e.Values.Cancelled; e.Step != probe.Queued && !getsPermit {
+		delete(l.pending, search)
 	}
 }

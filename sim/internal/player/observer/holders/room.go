@@ -52,7 +52,7 @@ func (r *roomTally) add(other roomTally) {
 // describe returns a sentence such as "c2 and c3 had free permits.", or "". It names the nodes that had room at
 // nearly all of the 429s. If a load is balanced evenly, the nodes take turns at being full. The sentence then says
 // only that "another coordinator" had a free permit.
-func (r *roomTally) describe(throttled int, full []string) string {
+func (r *roomTally) describe(throttled int, full []string, about topic) string {
 	steady := counts{}
 	for node, n := range r.byNode {
 		if ratio(n, throttled) > 1-notable && !slices.Contains(full, node) {
@@ -63,7 +63,7 @@ func (r *roomTally) describe(throttled int, full []string) string {
 		return listNodes(mainNodes(steady)) + " had free permits."
 	}
 	if share := ratio(r.anywhere, throttled); share >= notable {
-		return sentenceFor(share, "another coordinator had a free permit")
+		return about.sentenceFor(share, "another coordinator had a free permit")
 	}
 	return ""
 }

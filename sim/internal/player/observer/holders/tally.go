@@ -40,7 +40,7 @@ type topic struct {
 	// These are the limits that the coordinator applied. Each is 0 unless its bucket was full.
 	nodeLimit, sharedLimit int
 	leaked                 bool // The coordinator's bucket was full only because of [leaks].
-	queueFull              bool // The bucket's request queue was full too.
+	queueFull, groupFull   bool // The request queue had no room either; see [probe.Values].
 	// queued is set for searches that have waited in a request queue instead of getting 429. Their tally counts each
 	// wait as if it were a 429.
 	queued bool
@@ -89,6 +89,7 @@ func (c counts) top() string {
 type tally struct {
 	throttled int
 	swallowed int    // throttled searches that ran anyway, and got no 429
+	metFault  int    // waits in a request queue during which a fault began
 	times     spans  // These are the times of the 429s.
 	nodes     counts // number of 429s by coordinator, if that node's own bucket was full
 	owners    counts
@@ -221,6 +222,7 @@ func (w *waitTally) addThreads(nodes []string, byNode map[string]counts, weight 
 func (t *tally) add(other *tally) {
 	t.throttled += other.throttled
 	t.swallowed += other.swallowed
+	t.metFault += other.metFault
 	t.hadRoom = t.hadRoom || other.hadRoom
 	t.times = append(t.times, other.times...)
 	t.lastInspected += other.lastInspected

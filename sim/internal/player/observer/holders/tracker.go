@@ -137,7 +137,9 @@ type Tracker struct {
 	requests map[searchID]sharedRequest // These searches have a shared permit, or are waiting for one.
 	local    map[searchID]bucketID      // These searches have a node_limit permit.
 	tallies  map[tallyKey]*tally
-	leaks    leaks
+	// waiters has the searches of loads that are in a request queue, and have seen no fault begin there.
+	waiters map[searchID]*tally
+	leaks   leaks
 	// outdated has the outdated limits that inspections have found; see [Tracker.tallyOutdated].
 	outdated []outdatedSample
 	credit   int // See [creditPerAttempt].
@@ -153,7 +155,7 @@ func New(c Config) *Tracker {
 	return &Tracker{
 		config: c, buckets: buckets{}, attempts: map[string]trackedAttempt{},
 		requests: map[searchID]sharedRequest{}, local: map[searchID]bucketID{}, tallies: map[tallyKey]*tally{},
-		pools: map[poolKey]*poolTally{}, mergeRejectedAt: map[string]time.Time{},
+		waiters: map[searchID]*tally{}, pools: map[poolKey]*poolTally{}, mergeRejectedAt: map[string]time.Time{},
 		leaks: leaks{found: map[bucketID]bool{}, pending: map[searchID]localRequest{}},
 	}
 }
@@ -191,9 +193,12 @@ func (t *Tracker) SawStep(e *probe.Event) {
 	}
 	search := searchID{e.Node, e.Search}
 	switch e.Step {
-	case probe.AcquireBegin, probe.SharedAsk, probe.Observed, probe.Rejected, probe.Queued:
+	case probe.AcquireBegin, probe.SharedAsk, probe.Observed, probe.Rejected, probe.Queued, probe.Dequeued:
 		t.mu.Lock()
 		t.leaks.sawStep(e, t.buckets)
+		if e.Step == probe.Dequeued {
+			delete(t.waiters, search)
+		}
 		t.mu.Unlock()
 	}
 	switch e.Step {
@@ -260,6 +265,10 @@ func (t *Tracker) FaultBegins() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.buckets.settleAges(time.Now())
+	for _, sum := range t.waiters {
+		sum.metFault++
+	}
+	clear(t.waiters)
 }
 
 // NodeEnded forgets the buckets and searches of a node that has crashed or stopped. The shared permits
@@ -274,6 +283,7 @@ func (t *Tracker) NodeEnded(node string) {
 	maps.DeleteFunc(t.buckets, func(id bucketID, _ *bucket) bool { return id.node == node })
 	maps.DeleteFunc(t.requests, func(id searchID, _ sharedRequest) bool { return id.coordinator == node })
 	maps.DeleteFunc(t.local, func(id searchID, _ bucketID) bool { return id.coordinator == node })
+	maps.DeleteFunc(t.waiters, func(id searchID, _ *tally) bool { return id.coordinator == node })
 	maps.DeleteFunc(t.leaks.found, func(id bucketID, _ bool) bool { return id.node == node })
 	maps.DeleteFunc(t.leaks.pending, func(id searchID, _ localRequest) bool { return id.coordinator == node })
 }
@@ -343,7 +353,7 @@ func (t *Tracker) count(search searchID, e *probe.Event) *inspection {
 	key := tallyKey{segment: attempt.Segment, group: e.Group, by: cluster.Attribute(e.Detail), reply: request.reply}
 	key.queued = e.Step == probe.Queued
 	if e.Values.QueueFull {
-		key.queueFull, key.by = true, cluster.Attribute(e.Values.By)
+		key.queueFull, key.groupFull, key.by = true, e.Values.GroupFull, cluster.Attribute(e.Values.By)
 	}
 	if t.config.MaySwallow {
 		key.coordinator = e.Node
@@ -368,6 +378,7 @@ func (t *Tracker) count(search searchID, e *probe.Event) *inspection {
 	sum.throttled++
 	if key.queued {
 		sum.times.include(attempt.fileTime(now))
+		t.waiters[search] = sum
 	} else {
 		attempt.rejections = append(attempt.rejections, rejection{search, sum, attempt.fileTime(now)})
 		t.attempts[id] = attempt

@@ -36,14 +36,18 @@ func qualified(text string, share float64) string {
 
 // sentenceFor returns a sentence such as "For most of these 429s, <fact>." share is the fraction of the 429s for
 // which the fact was true. The result is "" if fact is "".
-func sentenceFor(share float64, fact string) string {
+func (about topic) sentenceFor(share float64, fact string) string {
+	these := "these 429s, "
+	if about.queued {
+		these = "these waits, "
+	}
 	switch {
 	case fact == "":
 		return ""
 	case share > 1-notable:
-		return "At the time of these 429s, " + fact + "."
+		return "At the time of " + these + fact + "."
 	}
-	return "For " + quantity(share) + " of these 429s, " + fact + "."
+	return "For " + quantity(share) + " of " + these + fact + "."
 }
 
 // paragraph joins sentences, and skips the empty ones.

@@ -48,6 +48,8 @@ type admission struct {
 	// were in that queue. dissolved says why the search has left it without a permit.
 	behind, dissolved string
 	ahead             int
+	// whyNotQueued says why a search was throttled although its bucket's request queue had room.
+	whyNotQueued string
 
 	// triedBucket and triedLimit describe the local bucket in which the search has tried to acquire a permit.
 	// triedLimit is reset to 0 once [admission.localBucketWasFull] has recorded that bucket's holders.
@@ -66,6 +68,9 @@ func (s *search) observe(e *history.Event, h *holders, current *lag) {
 		limited := e.Limit+e.Values.SharedLimit > 0
 		a := &admission{name: e.Search, node: e.Node, group: e.Group, lag: current, limited: limited}
 		a.by = cluster.Attribute(e.Values.By)
+		if e.Values.Page && e.Values.QueueSize > 0 {
+			a.whyNotQueued = "a later page of a scroll never waits in the request queue"
+		}
 		s.admissions = append(s.admissions, a)
 	} else if i := slices.IndexFunc(s.admissions, func(a *admission) bool { return a.name == e.Search }); i >= 0 {
 		s.admissions[i].observe(e, h, current)
@@ -113,6 +118,9 @@ func (a *admission) observe(e *history.Event, h *holders, current *lag) {
 	case probe.Rejected:
 		a.localBucketWasFull(h)
 		a.throttled = true
+		if e.Values.GroupFull {
+			a.whyNotQueued = history.GroupQueuesFull
+		}
 	case probe.Counted:
 		a.lag = cmp.Or(a.lag, current)
 		if e.Detail == "" {
@@ -195,7 +203,7 @@ func (a *admission) whyNoPermit(s *search) []string {
 	case a.throttled && served:
 		return []string{"over the limit, but admitted", join(a.holders...), a.miscounted}
 	case a.throttled:
-		return []string{join(a.holders...), a.miscounted}
+		return []string{join(a.holders...), a.whyNotQueued, a.miscounted}
 	case a.dissolved != "":
 		return []string{"started without a permit, because " + a.dissolved}
 	case a.monitored:

@@ -244,6 +244,6 @@ function bucketRow({node, bucket}) {
     withTooltip(group?.name ?? bucket.group),
     bucket.shared ? `shared, owner ${node.name}` : node.name,
     (limit ? `${number(bucket.held)} of ${number(limit)}` : `${number(bucket.held)}, under an earlier limit`)
-      + (bucket.waiting ? `, ${number(bucket.waiting)} waiting` : ''),
+      + (bucket.waiting ? `, ${number(bucket.waiting)}\u00a0waiting` : ''),
     limit > 0 && h('div', {class: 'permits'}, h('div', {style: `width: ${Math.min(100, 100 * bucket.held / limit)}%`}))));
 }
