@@ -58,6 +58,12 @@ func TestAdminOnlyRoutes(t *testing.T) {
 	require.Equal(t, http.StatusOK, w.do("POST", "/_search", "", "Authorization", basic("bob", "bob")).Code)
 }
 
+func TestBrowserOfAnotherUserIsToldWhoMayOpenThePage(t *testing.T) {
+	response := adminWorld(t).do("GET", "/_wlmsim/ui", "", "Authorization", basic("bob", "bob"), "Accept", "text/html,*/*")
+	require.Equal(t, http.StatusForbidden, response.Code)
+	require.Regexp(t, "^Only an administrator may open the live page", response.Body.String())
+}
+
 func TestOnlyAdminsSendIdentityHeaders(t *testing.T) {
 	w := adminWorld(t)
 	for _, header := range []string{rest.HeaderUser, rest.HeaderRole, rest.HeaderUserInfo} {

@@ -38,6 +38,15 @@ func RequireLogin(config Config, next http.Handler) http.Handler {
 	})
 }
 
+// pageForAdminsOnly is what a browser shows instead of a security_exception.
+const pageForAdminsOnly plainText = "Only an administrator may open the live page: the user admin, or one that wlmsim up lists in --admin. " +
+	"To log in as another user, open the page in a private window.\n"
+
+// opensLivePage reports whether a browser asks for the live page. On the control API's port, "/" leads there too.
+func (c *call) opensLivePage() bool {
+	return (c.r.URL.Path == "/_wlmsim/ui" || c.r.URL.Path == "/") && strings.Contains(c.r.Header.Get("Accept"), "text/html")
+}
+
 // redirectToPage handles /_wlmsim/ui by redirecting to the web page that shows the running cluster.
 func (c *call) redirectToPage() error {
 	page, err := url.Parse(c.config.PageURL)

@@ -1,15 +1,10 @@
 package cli
 
 import (
-	"io"
-	"net/http"
-	"net/url"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/wlmsim/wlmsim/sim/cli/internal/controlapi"
 )
 
 func TestCtlLimitSetsASharedLimit(t *testing.T) {
@@ -56,24 +51,4 @@ func TestCtlLimitRejectsASharedLimitThatTheProfileLacks(t *testing.T) {
 	require.Equal(t, exitUsage, code, errs)
 	require.Contains(t, errs, "shared_limit")
 	require.Empty(t, c.ctl("status").Groups)
-}
-
-// staleControlAPI accepts every command, but its node m2 always has the shared limit 3.
-type staleControlAPI struct{}
-
-func (staleControlAPI) RoundTrip(r *http.Request) (*http.Response, error) {
-	const status = `{"nodes": [
-		{"name": "m2", "state": "running", "published_version": 1, "groups": [{"name": "g", "shared_limit": 3, "total_throttled": 0}]}]}`
-	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(status)), Request: r}, nil
-}
-
-func TestCtlLimitFailsIfANodeLacksOnlyTheSharedLimit(t *testing.T) {
-	client := &controlapi.Client{HTTP: &http.Client{Transport: staleControlAPI{}}, URL: &url.URL{Scheme: "http", Host: "127.0.0.1:1"}}
-	setLimit := func(shared *string) error {
-		f := ctlFlags{format: "text", workload: workloadFlags{sharedLimit: shared}}
-		return f.setLimit(t.Context(), streams{out: io.Discard, err: io.Discard}, client, []string{"g", "0"})
-	}
-	require.NoError(t, setLimit(new("3")))
-	require.ErrorContains(t, setLimit(new("5")), "it is not in force on m2")
-	require.ErrorContains(t, setLimit(nil), "it is not in force on m2", "the node has missed the removal")
 }

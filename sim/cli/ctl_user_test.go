@@ -43,7 +43,7 @@ func TestCtlBurstSearchesAsATypedUserWhoDoesNotLogIn(t *testing.T) {
 					login, _, _ := r.BasicAuth()
 					bursts <- sent{b.User, login}
 				}
-				io.WriteString(w, `{"nodes": []}`)
+				io.WriteString(w, `{"nodes": [], "conclusion": {}}`)
 			}))
 			defer server.Close()
 

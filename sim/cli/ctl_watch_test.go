@@ -158,14 +158,14 @@ func TestCtlBurstPrintsItsCountsAfterTheTimeout(t *testing.T) {
 			}
 			rest, stuck := io.Pipe()
 			context.AfterFunc(r.Context(), func() { stuck.CloseWithError(r.Context().Err()) })
-			soFar := strings.NewReader(`{"in_flight": 10}` + "\n" + `{"throttled": 8, "in_flight": 2}` + "\n" + `{"thro`)
+			soFar := strings.NewReader(`{"in_flight": 10}` + "\n" + `{"in_flight": 2, "conclusion": {"lines": ["8 throttled, 2 in flight"]}}` + "\n" + `{"thro`)
 			return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(io.MultiReader(soFar, rest)), Request: r}, nil
 		})
 		var out strings.Builder
 		f := ctlFlags{workload: workloadFlags{takes: "1s"}}
 		err := f.sendBurst(t.Context(), streams{out: &out, err: io.Discard}, clientOf(api), nil)
 		require.ErrorContains(t, err, "the searches did not end within 2m0s")
-		require.Regexp(t, `^0 served, .*8 throttled .*2 in flight`, out.String())
+		require.Equal(t, "8 throttled, 2 in flight\n", out.String())
 	})
 }
 

@@ -41,22 +41,6 @@ func TestCtlLimitSaysThatATimedOutUpdateCanTakeEffect(t *testing.T) {
 	})
 }
 
-func TestCtlLimitSaysWhatEachNodeLacks(t *testing.T) {
-	node := func(name string, groups ...control.Group) control.NodeStatus {
-		return control.NodeStatus{Name: name, State: control.Running, Report: &control.Report{Groups: groups}}
-	}
-	applied := node("m1", control.Group{NodeLimit: 1, Throttled: new(uint64(0))})
-	inTheLag := node("m2", control.Group{NodeLimit: 1})
-	outdated := node("m3", control.Group{NodeLimit: 5, Throttled: new(uint64(0))})
-	killed := control.NodeStatus{Name: "m4", State: control.Killed}
-	behind := func(nodes ...control.NodeStatus) string {
-		return nodesBehind(nodes, func(g control.Group) bool { return g.NodeLimit == 1 })
-	}
-	require.Empty(t, behind(applied, killed))
-	require.Equal(t, "the group has no stats counters yet on m2", behind(applied, inTheLag))
-	require.Equal(t, "it is not in force on m3, m5, and the group has no stats counters yet on m2", behind(inTheLag, outdated, node("m5")))
-}
-
 func TestCtlBurstNamesPausesAndHoldsWithinSeconds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		api := stuckControlAPI{`{"name": "c1", "state": "running", "holds": ["applier.published", "coordinator.merge"]},

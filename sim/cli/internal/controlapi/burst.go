@@ -57,10 +57,26 @@ type BurstResult struct {
 	Injected string `json:"injected,omitempty"`
 }
 
-// burstResponse is a [BurstResult] with the text that the live page shows for it.
-type burstResponse struct {
+// BurstResponse is a [BurstResult] with its texts.
+type BurstResponse struct {
 	BurstResult
-	Counts string `json:"counts"` // as wlmsim ctl burst prints them
+	Counts string `json:"counts"` // the first line of the conclusion
+	Concluded
+}
+
+func (r BurstResult) response(searches int64) BurstResponse {
+	c := &Conclusion{Lines: []string{r.Searches.String()}}
+	if r.Failure != "" {
+		c.Lines = append(c.Lines, "one of the searches reported this failure: "+r.Failure)
+	}
+	c.Lines = append(c.Lines, nonEmpty(r.Warning, r.Note)...)
+	if r.Injected != "" {
+		c.Warnings = []string{"when the burst began: " + r.Injected}
+	}
+	if r.Failed > 0 { // A 429 is an expected outcome.
+		c.Failure = fmt.Sprintf("%d of %d searches failed: %s", r.Failed, searches, r.Failure)
+	}
+	return BurstResponse{r, c.Lines[0], Concluded{c}}
 }
 
 // sendBurst sends a burst, and waits until all its searches have ended. It calls progress with the counts so far:
@@ -102,7 +118,7 @@ func (s *server) sendBurst(r *http.Request, b Burst, progress func(any)) (any, e
 	var replies []load.Reply
 	result := BurstResult{Injected: status.Injected}
 	for result.InFlight = uint64(b.Searches); result.InFlight > 0; result.InFlight-- {
-		progress(result)
+		progress(result.response(b.Searches))
 		reply := <-ended
 		replies = append(replies, reply)
 		result.count(reply)
@@ -143,7 +159,7 @@ func (s *server) sendBurst(r *http.Request, b Burst, progress func(any)) (any, e
 	default:
 		result.Warning = whyUnlimited("burst", principalOf(b.User, b.Role), group, s.Switches)
 	}
-	return burstResponse{result, result.Searches.String()}, nil
+	return result.response(b.Searches), nil
 }
 
 // describeWaits says how many searches of a burst have waited in a request queue, or returns "" if none has.

@@ -146,7 +146,7 @@ func (d *demo) searchInLag(r *http.Request, result *demoResult) error {
 	if err != nil {
 		return err
 	}
-	result.burst = response.(burstResponse).BurstResult
+	result.burst = response.(BurstResponse).BurstResult
 	responds := func(s *control.Status) bool { return s.Node(node).State != control.Unresponsive }
 	after, _ := awaitStatus(r.Context(), d.api.Controller, responds)
 	switch group := demoGroupOn(after, node); {

@@ -85,7 +85,7 @@ func (s *server) createDemoGroup(r *http.Request, l Limit) error {
 		return err
 	}
 	l.mustBeNew = true
-	response, err := s.setLimit(r, l)
+	response, _, err := s.setLimit(r, l)
 	var created struct {
 		ID string `json:"_id"`
 	}

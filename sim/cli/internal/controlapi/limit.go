@@ -29,27 +29,45 @@ type Limit struct {
 	mustBeNew bool
 }
 
-func (s *server) changeLimit(r *http.Request, l Limit) (any, error) { return s.setLimit(r, l) }
+// changeLimit responds with the group, as a node has returned it, and with the [Conclusion].
+func (s *server) changeLimit(r *http.Request, l Limit) (any, error) {
+	target, err := targetOf(r)
+	if err != nil {
+		return nil, err
+	}
+	group, before, err := s.setLimit(r, l)
+	if err != nil {
+		return nil, err
+	}
+	var response map[string]json.RawMessage
+	if err := json.Unmarshal(group, &response); err != nil {
+		return nil, err
+	}
+	// A limit can be stored before every node has applied it, so the status is read again.
+	response["conclusion"] = json.RawMessage(load.JSON(l.conclude(before, s.Controller.Status(r.Context()), target)))
+	return response, nil
+}
 
-// setLimit returns the group as a node has responded with it. If the caller disconnects before the limit could be sent
-// to a node, it is never sent.
-func (s *server) setLimit(r *http.Request, l Limit) (group json.RawMessage, err error) {
+// setLimit returns the group as a node has responded with it, and the cluster's status from just before. If the caller
+// disconnects before the limit could be sent to a node, it is never sent.
+func (s *server) setLimit(r *http.Request, l Limit) (group json.RawMessage, before *control.Status, err error) {
 	if l.Group == "" || l.NodeLimit == nil {
-		return nil, control.Invalid(`limit needs "group" and "node_limit"`)
+		return nil, nil, control.Invalid(`limit needs "group" and "node_limit"`)
 	}
 	if err := s.Switches.CheckQueue(); err != nil && l.Queue != nil {
 		if *l.Queue != 0 {
-			return nil, control.Invalid("%v", err)
+			return nil, nil, control.Invalid("%v", err)
 		}
 		l.Queue = nil // The nodes would reject the key, but have no queue to remove.
 	}
 	err = s.Controller.SendUpdate(r.Context(), func(node *control.NodeStatus, status *control.Status) (err error) {
 		// Do not cancel the request if the caller disconnects. An update stays queued in the cluster after its
 		// client has given up, so this command must stay pending too.
+		before = status
 		group, err = s.sendLimit(s.sender(detached(r), node), l, status)
 		return err
 	})
-	return group, err
+	return group, before, err
 }
 
 func (s *server) sendLimit(send func(load.Message) load.Reply, l Limit, status *control.Status) (json.RawMessage, error) {
@@ -59,6 +77,8 @@ func (s *server) sendLimit(send func(load.Message) load.Reply, l Limit, status *
 	// outdated status could fail, and its retry would queue behind later commands.
 	if pending, ok := s.pendingLimits.Load(l.Group); ok {
 		old = *pending.(*control.Group)
+	} else if unknown != nil && l.Group == cluster.DefaultGroupID {
+		return nil, control.Invalid("the default group cannot have a limit: limit a new group, and assign searches to it with a rule")
 	} else if unknown != nil && l.MustExist {
 		return nil, unknown
 	}

@@ -55,12 +55,13 @@ type LoadResult struct {
 // LoadLine is one line of the streamed response to a [Load], which a client gets if it accepts [jsonLines]. The
 // first line announces the load, names the active faults, and has no Second. Then one line follows each second.
 // When the last search has ended, there is a line without ElapsedMs. If the load had to cancel its last searches,
-// an event in that line says so. The response ends with the [LoadResult] alone.
+// a warning in that line says so. The response ends with a line that has only the result and the conclusion.
 type LoadLine struct {
 	LoadResult                   // the totals so far
 	Second     *control.Interval `json:"second,omitempty"` // the searches since the previous line
 	ElapsedMs  int64             `json:"elapsed_ms,omitzero"`
 	Events     []string          `json:"events,omitempty"` // the faults and changes since the previous line
+	Concluded                    // Its Failure is set only at the end.
 }
 
 // Parse converts the rate, the durations and the user to a scenario's load. It reports every value that is invalid

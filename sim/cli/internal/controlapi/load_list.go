@@ -18,20 +18,19 @@ const (
 
 // loadReport is what the live page shows of a load that a client has started.
 type loadReport struct {
-	Name    string `json:"name"`
-	State   string `json:"state"`
-	Final   bool   `json:"final,omitzero"` // true once the counts no longer change
-	Counts  string `json:"counts"`         // as wlmsim up logs them
-	Warning string `json:"warning,omitempty"`
-	Failure string `json:"failure,omitempty"`
+	Name  string `json:"name"`
+	State string `json:"state"`
+	Final bool   `json:"final,omitzero"` // true once the counts no longer change
+	Concluded
 
 	result LoadResult
 }
 
-func newLoadReport(state string, r LoadResult) loadReport {
+func newLoadReport(state string, run *loadRun) loadReport {
+	r := run.result()
 	return loadReport{
 		Name: r.Name, State: state, Final: state == loadStopped || state == loadEnded,
-		Counts: r.Searches.String(), Warning: r.Warning, Failure: r.Failure, result: r,
+		Concluded: run.conclude(r, state == loadEnded), result: r,
 	}
 }
 
@@ -60,7 +59,7 @@ func (l *loadList) add(run *loadRun, stopped <-chan struct{}) (finish func()) {
 		if isClosed(stopped) {
 			state = loadStopped
 		}
-		l.finish(run, newLoadReport(state, run.result()))
+		l.finish(run, newLoadReport(state, run))
 	}
 }
 
@@ -95,9 +94,9 @@ func (l *loadList) reports() []loadReport {
 		case load.run == nil:
 			reports = append(reports, load.final)
 		case isClosed(load.stopped):
-			reports = append(reports, newLoadReport(loadStopping, load.run.result()))
+			reports = append(reports, newLoadReport(loadStopping, load.run))
 		default:
-			reports = append(reports, newLoadReport(loadRunning, load.run.result()))
+			reports = append(reports, newLoadReport(loadRunning, load.run))
 		}
 	}
 	return reports

@@ -3,13 +3,11 @@ package controlapi
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"slices"
 	"sync/atomic"
 	"time"
 
-	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/internal/periodic"
 	"github.com/wlmsim/wlmsim/internal/throttleby"
 	"github.com/wlmsim/wlmsim/sim/internal/live"
@@ -79,7 +77,7 @@ func (s *server) sendLoad(r *http.Request, l Load, progress func(any)) (any, err
 	ticks := time.NewTicker(time.Second)
 	defer ticks.Stop()
 	earlierFaults := s.Controller.History().FaultsAt(reportedUntil)
-	progress(LoadLine{LoadResult: soFar, Events: append([]string{started}, earlierFaults...)})
+	progress(LoadLine{LoadResult: soFar, Events: append([]string{started}, earlierFaults...), Concluded: run.conclude(soFar, false)})
 	for ended := false; !ended; {
 		var line LoadLine
 		select {
@@ -93,13 +91,11 @@ func (s *server) sendLoad(r *http.Request, l Load, progress func(any)) (any, err
 		line.LoadResult = run.result()
 		line.Second = new(control.Between(soFar.Totals, line.Totals))
 		line.Events = slices.DeleteFunc(history.EventsSince(reportedUntil), func(e string) bool { return e == started })
-		if ended && run.abandoned.Load() > 0 {
-			line.Events = append(line.Events, run.describeAbandoned())
-		}
+		line.Concluded = run.conclude(line.LoadResult, ended)
 		progress(line)
 		soFar, reportedUntil = line.LoadResult, history.Now
 	}
-	return soFar, nil
+	return LoadLine{LoadResult: soFar, Concluded: run.conclude(soFar, true)}, nil
 }
 
 // newLoadRun validates a load against the cluster's status, and prepares it. The caller must still set its name and
@@ -179,11 +175,6 @@ func (l *loadRun) finalWait() time.Duration {
 		return grace
 	}
 	return grace + time.Duration(l.spec.Takes.Fixed)
-}
-
-func (l *loadRun) describeAbandoned() string {
-	return fmt.Sprintf("the load canceled %s that still had no response %v after its end, so the latencies omit the slowest searches",
-		english.Count(int(l.abandoned.Load()), "search"), l.finalWait())
 }
 
 func countSearches(plan *load.Plan) (count uint64) {

@@ -382,11 +382,9 @@ func TestLoadSaysWhichSearchesItCanceledAtItsEnd(t *testing.T) {
 				want = []string{fmt.Sprintf("the load canceled %d searches that still had no response 6s after its end, "+
 					"so the latencies omit the slowest searches", end.GaveUp)}
 			}
-			for _, line := range lines {
-				for _, event := range line.Events {
-					if strings.HasPrefix(event, "the load canceled") {
-						got = append(got, event)
-					}
+			for _, warning := range end.Conclusion.Warnings {
+				if strings.HasPrefix(warning, "the load canceled") {
+					got = append(got, warning)
 				}
 			}
 			require.Equal(s.t, want, got, "cancel_after %s", row.cancelAfter)

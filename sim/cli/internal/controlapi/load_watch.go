@@ -27,6 +27,9 @@ type loadWatch struct {
 	unlimited string // why no limit applied to the latest searches, or ""
 	stalled   string
 	injected  string
+	// firstInjected is the first value of injected. The later ones may differ only in a countdown, and the last is ""
+	// if the load has outlasted the injected failure.
+	firstInjected string
 }
 
 // groupState describes a load's group from one change of its ID or enforcement until the next. Each search reports
@@ -70,7 +73,7 @@ func (w *loadWatch) update(status *control.Status) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.stalled = cmp.Or(w.stalled, status.Stalled)
-	w.injected = status.Injected
+	w.injected, w.firstInjected = status.Injected, cmp.Or(w.firstInjected, status.Injected)
 
 	old := w.group.Load()
 	current := w.stateIn(status, old.id)
@@ -110,4 +113,10 @@ func (w *loadWatch) addWarningsTo(r *LoadResult) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	r.Warning, r.Stalled, r.Injected = w.unlimited, w.stalled, w.injected
+}
+
+func (w *loadWatch) firstInjection() string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.firstInjected
 }

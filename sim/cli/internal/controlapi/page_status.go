@@ -22,6 +22,8 @@ type pageStatus struct {
 	// HasLateLimit is true if the nodes skip the throttle until a listener has seen a limit. Only then is the first
 	// limit late.
 	HasLateLimit bool `json:"has_late_limit"`
+	// NoPrincipals is true if the nodes know no users or roles, and so accept only a limit for a whole group.
+	NoPrincipals bool `json:"no_principals,omitzero"`
 	// Quoted has the [visibleName] of each group, user and role for which that differs from its name.
 	Quoted map[string]string `json:"quoted"`
 }
@@ -34,7 +36,7 @@ func (s *server) statusForPage(ctx context.Context, d *demo) (*control.Status, p
 	loads := s.loads.reports()
 	return status, pageStatus{
 		Loads: loads, LoadTable: loadTable(status.Loads, loads), NodeTable: nodeTable(status), Demo: shown.given(status),
-		HasLateLimit: s.Switches.Gate == wlm.GateListener, Quoted: quotedNames(status),
+		HasLateLimit: s.Switches.Gate == wlm.GateListener, NoPrincipals: s.REST.NoPrincipals, Quoted: quotedNames(status),
 	}
 }
 

@@ -5,10 +5,13 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"log"
+	"math"
 	"net/http"
-	"net/url"
+	"reflect"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"unicode/utf8"
@@ -99,13 +102,7 @@ func New(c Config) *http.Server {
 	api.Handle("POST "+apiPath+"demo/late-limit", d.handler(d.showLateLimit))
 	api.Handle("POST "+apiPath+"demo/uncounted-429s", d.handler(d.showUncounted))
 	api.Handle("POST "+apiPath+"demo/release", d.handler(d.release))
-	api.Handle("POST "+apiPath+"{command}", withJSON(func(r *http.Request, body control.Request) (any, error) {
-		target, err := url.PathUnescape(r.Header.Get(headerTarget))
-		if err != nil {
-			return nil, control.Invalid("header %s is not percent-encoded: %v", headerTarget, err)
-		}
-		return c.Controller.DoFor(r.Context(), control.Target(target), r.PathValue("command"), body)
-	}))
+	api.Handle("POST "+apiPath+"{command}", withJSON(s.changeFaults))
 	routes := http.NewServeMux()
 	routes.Handle(apiPath, sameOriginOnly(api))
 	routes.Handle("GET "+PagePath, page.Live(c.Curl))
@@ -174,7 +171,23 @@ func decodeBody(body io.Reader, into any) error {
 	}
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
-	return decoder.Decode(into)
+	err = decoder.Decode(into)
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && wrong.Field != "" {
+		return fmt.Errorf("%s cannot be %s: want %s", wrong.Field, wrong.Value, describeKind(wrong.Type.Kind()))
+	}
+	return err
+}
+
+func describeKind(kind reflect.Kind) string {
+	switch kind {
+	case reflect.Int, reflect.Int64:
+		return "a whole number of at most " + strconv.Itoa(math.MaxInt32)
+	case reflect.Bool:
+		return "true or false"
+	case reflect.Slice:
+		return "a list"
+	}
+	return "a string"
 }
 
 func writeJSON(w http.ResponseWriter, status int, body any) {

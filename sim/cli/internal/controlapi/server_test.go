@@ -131,7 +131,8 @@ func TestBurstFillsTheBucketOfItsUser(t *testing.T) {
 	require.Equal(t, []wlm.BucketUsage{{Group: n.Groups[0].ID, By: "username", Principal: "zoë: x", Held: 2}}, n.Buckets)
 	f.post("heal", "")
 	require.JSONEq(t, `{"served": 2, "partial": 0, "throttled": 3, "rejected": 0, "failed": 0, "causes": {"node_limit": 3},
-		"counts": "2 served, 3 throttled (429: over the node limit), 0 errors"}`, <-result)
+		"counts": "2 served, 3 throttled (429: over the node limit), 0 errors",
+		"conclusion": {"lines": ["2 served, 3 throttled (429: over the node limit), 0 errors"]}}`, <-result)
 }
 
 func TestBurstSaysWhyNoLimitApplies(t *testing.T) {

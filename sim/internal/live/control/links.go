@@ -32,7 +32,7 @@ func (c *Controller) changeLinks(r Request) (string, error) {
 	link := &livenet.Fault{Sides: sides, OneWay: r.OneWay, Path: path}
 	fault := &Fault{Description: link.String(), inWords: describeLinks(link), link: link}
 	if path.Blocked {
-		fault.Notice = c.Status(c.ctx).NoticeOfPartition(slices.Concat(sides...)...)
+		fault.Notice = c.Status(c.ctx).noticeOfSides(sides)
 	}
 	return c.beginFaults([]*Fault{fault}, r.For, c.sendLinks)
 }

@@ -19,7 +19,9 @@ func TestFaultSaysWhenTheClusterNoticesIt(t *testing.T) {
 		request   control.Request
 		want      string
 	}{
-		{"pause", slow, "pause", control.Request{Node: "m1"}, "the cluster takes about 33 s to notice such a fault"},
+		{"pause", slow, "pause", control.Request{Node: "m2"}, "the cluster takes about 33 s to notice such a fault"},
+		{"pause of the leader", slow, "pause", control.Request{Node: "leader"}, "another leader, and about 64 s in all to remove the old one"},
+		{"partition of the leader", slow, "partition", control.Request{Sides: [][]string{{"leader"}}}, "about 64 s in all"},
 		{"fast detection", fast, "pause", control.Request{Node: "m2"}, "the cluster takes about 5 s to notice such a fault"},
 		{"pause of all", slow, "pause", control.Request{Node: "all"}, "no other node is running, so none will notice it"},
 		{"partition", slow, "partition", control.Request{Sides: [][]string{{"m3"}}}, "the cluster takes about 33 s to notice such a fault"},
@@ -35,6 +37,7 @@ func TestFaultSaysWhenTheClusterNoticesIt(t *testing.T) {
 					"running load": history.EventsSince(0), "later load": history.FaultsAt(history.Now),
 				} {
 					require.Contains(t, strings.Join(lines, "\n"), row.want, where)
+					require.Equal(t, strings.Contains(row.want, "64 s"), strings.Contains(strings.Join(lines, "\n"), "64 s"), where)
 				}
 			}, func(c *control.Controller) { c.ShowDetection(row.detection) })
 		})

@@ -40,7 +40,7 @@ const inject = async (command, node) => {
   await page.selectOption('#fault [name=command]', command);
   await page.selectOption('#fault-node', node);
   await click('Run');
-  await shows('#fault output', 'done');
+  await shows('#fault output', '✓');
 };
 
 test('under the submitted profile, the 429s land on the default group', async () => {
@@ -132,12 +132,12 @@ test('the limit form starts from the current values of its group', async () => {
   await page.fill('#limit [name=node_limit]', '3');
   await click('Set limit');
   await shows('#groups tr', /^whole3 per node0/);
-  await shows('#limit output', 'done');
+  await shows('#limit output', '✓');
   await page.fill('#limit [name=group]', 'pooled');
   await page.click('#limit summary');
   await shows('#limit pre', /"by": "role".*"pooled".*"shared_limit": 4/);
   await click('Set limit');
-  await shows('#limit output', 'done');
+  await shows('#limit output', '✓');
   await shows('#groups tr', 'pooled4 shared, by role');
 });
 

@@ -1,7 +1,7 @@
 // The live page in a real Chromium, beside failures, reloads, other tabs and restarts of wlmsim up. Each test starts
 // its own cluster with the binary WLMSIM_BINARY.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -47,6 +47,11 @@ async function up(t, ...flags) {
   const status = () => call('GET', `${control}/_wlmsim/ctl/status`);
   return {
     ui, end, status,
+    /** Runs wlmsim ctl, and returns all that it has printed. @type {(line: string) => Promise<{code: number, lines: string}>} */
+    terminal: (line) => new Promise((resolve) => {
+      execFile(String(process.env.WLMSIM_BINARY), ['ctl', '--control', control, ...line.split(' ')],
+        (error, out, errors) => resolve({ code: Number(error?.code ?? 0), lines: out + errors }));
+    }),
     /** With these flags, another wlmsim up takes this one's place in an open page. */
     samePage: ['--control', new URL(control).host],
     /** @type {(command: string, body?: object) => Promise<any>} */
@@ -251,7 +256,7 @@ test('commands that are pending in two tabs stop neither the polling nor Heal', 
   // A browser that blocks site data refuses locks, and commands must still be sent.
   await first.evaluate(() => { navigator.locks.request = () => Promise.reject(new DOMException('blocked', 'SecurityError')); });
   await button(first, 'Set limit').click();
-  await shows(first, '#limit output', 'done');
+  await shows(first, '#limit output', '✓');
 });
 
 test('a refused login says so', limits, async (t) => {
@@ -298,7 +303,7 @@ test('a form does only what the user has asked for', limits, async (t) => {
     await page.selectOption('#fault [name=command]', 'slow');
     await page.fill('#fault [name=latency]', '1ms');
     await button(page, 'Run').dblclick();
-    await shows(page, '#fault output', 'done');
+    await shows(page, '#fault output', '✓ fault f1 started');
     assert.deepEqual(await submits.jsonValue(), ['fault']);
     assert.equal((await cluster.status()).faults.length, 1);
     await cluster.ctl('heal');
@@ -353,7 +358,7 @@ test('every tab shows what wlmsim up reports', limits, async (t) => {
       await page.fill('#limit [name=group]', name);
       await page.fill('#limit [name=node_limit]', '0');
       await button(page, 'Set limit').click();
-      await shows(page, '#limit output', 'done');
+      await shows(page, '#limit output', /✓ group "shop ?" has no limit/);
     }
     assert.match(await press(page, 'Show a late limit'), late);
     await shows(other, '#findings', late);
@@ -409,4 +414,111 @@ test('every tab shows what wlmsim up reports', limits, async (t) => {
     }
     assert.match(await press(page, 'Release'), gone);
   });
+});
+
+/**
+ * Fills in a form and submits it.
+ * @param {Page} page
+ * @param {string} form
+ * @param {Record<string, string>} fields
+ */
+async function submit(page, form, fields) {
+  for (const [name, value] of Object.entries(fields)) {
+    const field = page.locator(`#${form} [name=${name}]`);
+    await (await field.evaluate((e) => e.tagName) === 'SELECT' ? field.selectOption(value) : field.fill(value));
+  }
+  await page.click(`#${form} button`);
+}
+
+test('ctl and the page conclude the same of a command beside a fault', limits, async (t) => {
+  const cluster = await up(t, '--nodes', '3', '--profile', '3.11', '--setting', 'cluster.publish.timeout=2s'), page = await open(t, cluster.ui);
+  /** @type {{leader: string, nodes: {name: string}[]}} */
+  const { leader, nodes } = await cluster.status();
+  const follower = nodes.find((n) => n.name !== leader)?.name;
+  /** @type {(group: string, node_limit: number, more?: object) => Promise<any>} */
+  const limit = (group, node_limit, more) => cluster.ctl('limit', { group, node_limit, ...more });
+  /** Two runs of a command differ in their counts, times, IDs and line breaks. @param {string} text */
+  const words = (text) => text.replace(/--control \S+|[✓✕]/g, '').replace(/\d[\d,.]*/g, 'N').replace(/\s+/g, ' ').trim();
+
+  /** @type {{name: string, before: () => Promise<unknown>, line: string, form: string, fields: Record<string, string>, says: RegExp, fails?: boolean}[]} */
+  const rows = [{
+    name: 'a limit in monitor mode',
+    before: async () => { await limit('watched', 1); await cluster.rest('PUT', '/_wlm/workload_group/watched', { resiliency_mode: 'monitor' }); },
+    line: 'limit watched 2', form: 'limit', fields: { group: 'watched', node_limit: '2' }, says: /warning: .*monitor/,
+  }, {
+    name: 'no limit, for a group with a shared limit', before: () => limit('pooled', 1, { shared_limit: 4 }),
+    line: 'limit pooled 0', form: 'limit', fields: { group: 'pooled', node_limit: '0' }, says: /its shared_limit of 4 was removed too/,
+  }, {
+    name: 'a burst with injected 429s',
+    before: async () => { await limit('wide', 50); await cluster.rest('PUT', '/_wlmsim/throttle', { next: 10 }); },
+    line: 'burst m1 --group wide --takes 10ms', form: 'burst', fields: { group: 'wide', node: 'm1', takes: '10ms' }, says: /warning: when the burst began: .*inject/,
+  }, {
+    name: 'a burst that waits in a queue', before: () => limit('queued', 1, { queue: 3 }),
+    line: 'burst m1 --group queued --takes 300ms', form: 'burst', fields: { group: 'queued', takes: '300ms' }, says: /3 searches waited/,
+  }, {
+    name: 'a pause of the leader', before: () => cluster.ctl('heal'),
+    line: 'pause leader', form: 'fault', fields: { command: 'pause', node: 'leader' }, says: /about 33 s .* about 64 s/,
+  }, {
+    name: 'a load that is skipped', before: async () => { await cluster.ctl('heal'); await cluster.ctl('pause', { node: 'all' }); },
+    line: 'load --group wide --rate 1000/s --for 6s', form: 'load', fields: { group: 'wide', rate: '1000/s', for: '6s' }, says: /warning: skipped \d+/, fails: true,
+  }, {
+    name: 'a limit that a follower lacks',
+    before: async () => { await cluster.ctl('heal'); await limit('wide', 2); await cluster.ctl('partition', { sides: [[follower], ['rest']] }); },
+    line: 'limit wide 9', form: 'limit', fields: { group: 'wide', node_limit: '9' }, says: /^✕ the limit is stored, but it is not in force on m\d/, fails: true,
+  }];
+  for (const { name, before, line, form, fields, says, fails = false } of rows) {
+    await t.test(name, async () => {
+      await before();
+      await submit(page, form, fields);
+      if (form === 'load') await shows(page, '#load output', /^Ended/);
+      const conclusion = page.locator(`#${form} .conclusion`);
+      const parts = await conclusion.locator('> *').first().waitFor().then(() => conclusion.locator('> *').allTextContents());
+      assert.match(parts.join('\n'), says);
+      assert.equal(await conclusion.locator('.failure').count(), Number(fails));
+
+      await before();
+      const { code, lines } = await cluster.terminal(line);
+      assert.equal(code, fails ? 3 : 0, lines);
+      for (const part of parts) assert.ok(words(lines).includes(words(part)), `ctl has not printed "${part}":\n${lines}`);
+      for (const warning of words(lines).match(/warning: (\S+ ){3}/g) ?? []) assert.ok(words(parts.join(' ')).includes(warning), `the page lacks "${warning}"`);
+    });
+  }
+});
+
+test('the forms and the faults say what the user has chosen', limits, async (t) => {
+  const cluster = await up(t, '--nodes', '3'), page = await open(t, cluster.ui);
+
+  await t.test('"Per" outlasts a limit of 0', async () => {
+    for (const [node_limit, setting] of [['2', 'g2 per node, by username'], ['0', 'gno limit'], ['3', 'g3 per node, by username']]) {
+      await submit(page, 'limit', { group: 'g', node_limit });
+      await shows(page, '#groups tr', setting);
+      await shows(page, '#limit output', '✓');
+    }
+  });
+
+  await t.test('a number that is too large gets a sentence', async () => {
+    await submit(page, 'limit', { node_limit: '1e30' });
+    await shows(page, '#limit output', /node_limit cannot be number 1e\+30: want a whole number/);
+  });
+
+  await t.test('each fault has one line, and none is cut off', async () => {
+    await cluster.ctl('pause', { node: 'all' });
+    for (let i = 1; i <= 5; i++) await cluster.ctl('slow', { sides: [['m1'], ['rest']], latency: `${i}ms` });
+    await shows(page, '#faults', 'Fault f6');
+    assert.equal(await button(page, 'Heal').count(), 6);
+    await shows(page, '#faults p', 'pause m1, pause m2, pause m3');
+    assert.ok(await page.locator('#faults').evaluate((box) => box.scrollHeight <= box.clientHeight));
+  });
+
+  await t.test('the advice to heal goes with the faults', async () => {
+    assert.match(await press(page, 'Show uncounted 429s'), /heal yours first/);
+    await cluster.ctl('heal');
+    await page.locator('#findings p').waitFor({ state: 'detached' });
+  });
+});
+
+test('the untouched limit form works without principals', limits, async (t) => {
+  const cluster = await up(t, '--nodes', '1', '--no-principals'), page = await open(t, cluster.ui);
+  await button(page, 'Set limit').click();
+  await shows(page, '#limit output', '✓ created group "analytics" with node_limit 2 for the whole group');
 });

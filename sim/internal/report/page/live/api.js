@@ -61,10 +61,18 @@ async function fetchStatus() {
 /** @returns {Promise<ClusterHistory>} */
 const fetchHistory = () => request('history', {signal: AbortSignal.timeout(statusTimeoutMs)});
 
-/** @param {Outcome} response of a command that has succeeded; only a burst or a load has more than a warning */
-const outcomeOf = response => h('span', {}, response.counts ? h('b', {}, response.counts) : '✓ done',
-  response.warning && h('span', {class: 'detail notice'}, response.warning), response.note && h('span', {class: 'detail'}, response.note),
-  response.failure && h('span', {class: 'detail soft'}, response.failure));
+/**
+ * Shows what wlmsim up has concluded of a command, in the words that wlmsim ctl prints.
+ * @param {Outcome} response
+ * @param {string} [mark] precedes the summary, unless the command has failed
+ */
+function outcomeOf({conclusion: {lines: [summary, ...details] = [], warnings = [], failure: why}, warning}, mark = '') {
+  return h('span', {class: 'conclusion'},
+    summary && [!why && mark, h('b', {}, summary)],
+    details.map(line => h('span', {class: line === warning ? 'detail notice' : 'detail'}, line)),
+    warnings.map(text => h('span', {class: 'detail notice'}, `warning: ${text}`)),
+    why && h('span', {class: 'failure'}, failure(why)));
+}
 
 /**
  * Sends a command and returns its response. It throws if the command fails.
@@ -86,8 +94,9 @@ async function sendAndShow(command, output) {
   const place = h('span', {}, name === 'limit' ? 'pending until every node has applied it…' : 'pending…');
   output.replaceChildren(place);
   try {
-    place.replaceChildren(outcomeOf(await send(command)));
-    return true;
+    const response = await send(command);
+    place.replaceChildren(outcomeOf(response, name === 'burst' ? '' : '✓ '));
+    return !response.conclusion.failure;
   } catch (error) {
     place.replaceChildren(failure(error));
     return false;

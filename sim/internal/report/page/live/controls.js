@@ -12,6 +12,12 @@ const formCommands = {
 /** @type {Group[]} as of the latest status */
 let currentGroups = [];
 
+/** What "Per" is for a new group. */
+let defaultBy = 'username';
+
+/** What each group was last limited by. The cluster forgets that with the limit, but the user has not changed it. @type {Map<string, string>} */
+const lastBy = new Map();
+
 /** @param {Group} group */
 const isLimited = group => group.node_limit > 0 || group.shared_limit > 0;
 
@@ -23,6 +29,7 @@ const isLimited = group => group.node_limit > 0 || group.shared_limit > 0;
 function limitCommand(fields) {
   const current = currentGroups.find(g => g.name === fields.group), node_limit = Number(fields.node_limit);
   const kept = node_limit === 0 && current?.node_limit === 0 && !limitField('node_limit').dataset.edited && current.shared_limit;
+  if (node_limit === 0 && !kept) return ['limit', {group: fields.group, node_limit, must_exist: true}];
   return ['limit', {...fields, node_limit, shared_limit: kept || undefined}];
 }
 
@@ -33,7 +40,9 @@ const limitField = name => /** @type {HTMLInputElement} */ (document.querySelect
 function fillLimitForm() {
   const group = limitField('group'), userGroups = currentGroups.filter(g => !g.demo);
   if (!group.dataset.edited) group.value = (userGroups.find(g => g.name === group.value) ?? userGroups.find(isLimited) ?? userGroups[0])?.name ?? group.defaultValue;
-  const {node_limit, by} = currentGroups.find(g => g.name === typedIn(group)) ?? {node_limit: limitField('node_limit').defaultValue, by: 'username'};
+  const current = currentGroups.find(g => g.name === typedIn(group));
+  const node_limit = current?.node_limit ?? limitField('node_limit').defaultValue;
+  const by = lastBy.get(typedIn(group)) ?? current?.by ?? defaultBy;
   for (const [name, value] of Object.entries({node_limit, by})) {
     const field = limitField(name);
     if (!field.dataset.edited && field.value !== String(value)) field.value = String(value);
@@ -91,6 +100,8 @@ function setOptions(id, values) {
 function refreshControls(status) {
   const nodes = status.nodes.map(n => n.name);
   currentGroups = groupsOf(status);
+  defaultBy = status.page.no_principals ? 'group' : 'username';
+  for (const g of currentGroups.filter(isLimited)) lastBy.set(g.name, g.by);
   const groups = currentGroups.filter(g => !g.demo).map(g => g.name);
   const demoGroups = currentGroups.filter(g => g.demo).map(g => g.name);   // They come last, so that they are never the default.
   setOptions('burst-node', nodes);
@@ -142,6 +153,7 @@ function connectForms() {
       const command = commandOf(form), done = await sendAndShow(command, form.querySelectorAll('output')[0]);
       // The form follows the group again, unless the user has typed on while the command was pending.
       if (done && form.id === 'limit' && curlOf(command) === curlOf(commandOf(form))) {
+        lastBy.set(typedIn(limitField('group')), limitField('by').value);
         for (const name of ['node_limit', 'by']) delete limitField(name).dataset.edited;
       }
     };

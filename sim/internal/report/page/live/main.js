@@ -18,7 +18,7 @@ async function poll() {
   loadsRun = Boolean(status.loads);
   drawStatus(status);
   drawLoads(status.page.loads);
-  drawTour(status.page.demo);
+  refreshTour(status);
   refreshControls(status);
 }
 
@@ -34,6 +34,7 @@ function forgetResults() {
   [demoReport, tourReply] = [{version: 0}, undefined];
   if (!loadStopper) ownLoad = {};
   startOutcomes.clear();
+  lastBy.clear();
 }
 
 async function pollHistory() {

@@ -8,6 +8,21 @@ let demoReport = {version: 0};
 /** What only this tab is told about its latest click, such as an error. It goes when the report changes. @type {unknown} */
 let tourReply;
 
+/** How many kinds of obstacle to a demonstration the latest status had. */
+let tourObstacles = 0;
+
+/**
+ * Shows the status's report. An error such as "heal yours first" goes once the user has removed an obstacle.
+ * @param {ClusterStatus} status
+ */
+function refreshTour(status) {
+  const hasLimit = groupsOf(status).some(g => !g.demo && isLimited(g));
+  const obstacles = [status.faults.length > 0, status.injected, hasLimit].filter(Boolean).length;
+  if (obstacles < tourObstacles && tourReply instanceof Error) tourReply = undefined;
+  tourObstacles = obstacles;
+  drawTour(status.page.demo);
+}
+
 /** @param {DemoReport} report */
 function drawTour(report = demoReport) {
   if (report.version < demoReport.version) return;            // A status can arrive after the response to a later click.
@@ -28,7 +43,7 @@ async function runTour(step) {
   drawTour();
   const reply = await send([`demo/${step}`, {}]).then(({note}) => note, error => error);
   // Draw the report first, since a change of it removes the reply.
-  await fetchStatus().then(status => drawTour(status.page.demo), () => {}); // poll reports the failure
+  await fetchStatus().then(refreshTour, () => {}); // poll reports the failure
   tourReply = reply;
   drawTour();
   for (const button of buttons) button.disabled = false;

@@ -24,6 +24,7 @@ interface ClusterStatus {
     node_table: SearchTable;
     demo: DemoReport;
     has_late_limit: boolean;
+    no_principals?: boolean;
     quoted: Record<string, string>;
   };
 }
@@ -111,10 +112,8 @@ interface Bucket {
 }
 
 interface Outcome {
-  counts?: string;
+  conclusion: {lines?: string[], warnings?: string[], failure?: string};
   warning?: string;
-  note?: string;
-  failure?: string;
 }
 
 interface LoadReport extends Outcome {

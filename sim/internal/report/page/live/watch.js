@@ -85,14 +85,20 @@ function drawStatus(status) {
   replaceIfChanged('start-messages', startMessages(status));
   const notices = [status.diverged, status.stalled].map(text => text && `${capitalized(text)}.`);
   replaceIfChanged('quorum', h('div', {}, [...notices, status.quorum, status.injected].map(text => text && h('p', {class: 'notice'}, text))));
-  replaceIfChanged('faults', h('div', {}, status.faults.map(f => h('p', {}, `Fault ${f.id}: `, code(f.description), f.notice && `; ${f.notice}`, ' ',
-    h('button', {onclick: () => sendAndShow(['heal', {id: f.id}], $('fault-output'))}, 'Heal')))));
+  replaceIfChanged('faults', h('div', {}, [...Map.groupBy(status.faults, f => f.id).values()].map(faultLine)));
   replaceIfChanged('groups', groupTable(status.groups ?? [], up));
   $('why-missed').hidden = !status.notes;
   replaceIfChanged('notes', h('div', {}, status.notes?.map(note => h('p', {}, capitalized(note), '.'))));
   replaceIfChanged('loads', h('div', {}, loadTable && [h('h3', {}, 'Searches that the loads’ clients saw'), scrolling(searchTable(loadTable))]));
   replaceIfChanged('searches', scrolling(searchTable(nodeTable)));
   patch($('buckets'), h('div', {id: 'buckets'}, bucketTable(up)));
+}
+
+/** @param {ClusterStatus['faults']} parts of one fault, which has a part for each node that it pauses or holds */
+function faultLine(parts) {
+  const [{id, notice}] = parts;
+  return h('p', {}, `Fault ${id}: `, code(parts.map(f => f.description).join(', ')), notice && `; ${notice}`, ' ',
+    h('button', {onclick: () => sendAndShow(['heal', {id}], $('fault-output'))}, 'Heal'));
 }
 
 /** @param {ClusterStatus} status */
