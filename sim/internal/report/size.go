@@ -59,7 +59,7 @@ func (p *printer) fullSizing(whole *result.Sizing) [][]string {
 	summary := min(s.Summary, len(s.Answer))
 	paragraphs := [][]string{p.wrappedEach(s.Answer[:summary])}
 	paragraphs = append(paragraphs, sizeTables(s, width)...)
-	return append(paragraphs, p.wrappedEach(sizeLegend(s)), p.wrappedEach(s.Answer[summary:]), requests)
+	return append(paragraphs, p.wrappedEach(SizeLegend(s)), p.wrappedEach(s.Answer[summary:]), requests)
 }
 
 // briefSizing returns the paragraphs of the brief report of wlmsim size, which has no table. Each paragraph is a

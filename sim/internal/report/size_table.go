@@ -205,8 +205,8 @@ func mostThrottledUser(l *result.Line) string {
 	return fmt.Sprintf("%s (%s)", result.Percent(u.Share(u.Refused)), shortened(u.Name))
 }
 
-// sizeLegend explains those columns of the table whose headings do not speak for themselves.
-func sizeLegend(s *result.Sizing) (lines []string) {
+// SizeLegend explains those columns of the table whose headings do not speak for themselves.
+func SizeLegend(s *result.Sizing) (lines []string) {
 	if len(s.Lines) == 0 {
 		return nil
 	}

@@ -15,6 +15,19 @@ import (
 
 // kindFiles has the inputs of [resultKinds], by file name.
 var kindFiles = map[string]string{
+	"outage.yaml": `cluster: {coordinators: 1, data: 2}
+groups: {shop: {node_limit: 10}}
+load: {web: {group: shop, rate: 10/s, for: 15s}}
+steps: [{at: 5s, crash: c1, for: 5s}]`,
+	"throttled.yaml": `groups: {g: {node_limit: 1}}
+steps:
+  - {at: 1s, search: holder, group: g, via: d1, takes: 5s}
+  - {at: 2s, search: throttled, group: g, via: d1}`,
+	"step-race.yaml": `groups: {g: {node_limit: 1}}
+explore:
+  node: m1
+  actors: {a: [{search: a, group: g, expect: 200}], b: [{search: b, group: g}], c: [{search: c, group: g}]}
+  observe: {c: c.status}`,
 	"no-groups.yaml": "load: {web: {rate: 12/s, takes: 750ms, for: 5s}}",
 	"with-steps.yaml": `groups: {web: {node_limit: 4}}
 load: {site: {group: web, rate: 12/s, takes: 750ms, for: 5s}}
@@ -144,10 +157,14 @@ func resultKinds(busyLog string) []resultKind {
 		{"run-flapping", []string{"run", "flapping.yaml"}, "passed"},
 		{"run-many-changes", []string{"run", "with-steps.yaml", "--set", "cluster.nodes=1", "--set", "steps=" + distinctUpdates(30)}, "passed"},
 		{"run-few-changes", []string{"run", "with-steps.yaml", "--set", "cluster.nodes=1", "--set", "steps=[{at: 1s, put_group: web, node_limit: 9, every: 1s, times: 2}]"}, "passed"},
+		{"run-outage", []string{"run", "outage.yaml"}, "errors"},
+		{"run-three-values", []string{"run", "outage.yaml", "--set", "groups.shop.node_limit=1,2,3"}, "3 passed"},
+		{"run-texts", []string{"run", "throttled.yaml", "--profile", "submitted,3.10"}, "2 passed"},
 		{"fuzz-timeout", []string{"fuzz", "--seeds", "1..2", "--timeout", "1ms"}, "2 inconclusive"},
 
 		{"explore-passed", []string{"explore", "holders.yaml", "--preemptions", "0"}, "passed"},
 		{"explore-failed", []string{"explore", "lost-race.yaml", "--preemptions", "0"}, "forbidden"},
+		{"explore-step-failed", []string{"explore", "step-race.yaml", "--preemptions", "1"}, "schedule: b×3 a×7 c×7 b×7"},
 		{"explore-never-started", []string{"explore", "holders.yaml", "--preemptions", "0", "--set", "groups.g.shared_limit=2", "--profile", "3.10,reviewed"}, "invalid under profile"},
 		{"explore-timeout-at-once", []string{"explore", "endless-race.yaml", "--timeout", "1ms"}, "timeout after"},
 		{"explore-timeout", []string{"explore", "endless-race.yaml", "--timeout", "300ms"}, "incomplete"},

@@ -38,8 +38,13 @@ type Process struct {
 	Version   uint64 // version of the published state
 	Changed   Moment // when one of the fields above last changed
 
-	unlimited bool                 // No limit is in force in the published state.
-	counters  map[string]*Counters // by group
+	// FirstLimitIsUnseen is set from the publication of a state with the cluster's first limit until the listeners
+	// have seen it. With [wlm.GateListener], no limit applies meanwhile.
+	FirstLimitIsUnseen bool
+
+	unlimited  bool                 // No limit is in force in the published state.
+	hasNoLimit bool                 // No group has a limit in the published state, whatever the WLM mode.
+	counters   map[string]*Counters // by group
 }
 
 // Counters are the statistics of a group on a node.
@@ -156,6 +161,11 @@ func (t *Tracker) reach(p *Process, e *history.Event) *Permit {
 	case probe.ApplierPublished:
 		p.Published, p.Version, p.Changed = true, e.Version, t.now
 		p.unlimited = publishesNoLimit(e)
+		hadNoLimit := p.hasNoLimit
+		p.hasNoLimit = e.Detail != "" && !e.StepValues().Limited
+		p.FirstLimitIsUnseen = hadNoLimit && !p.hasNoLimit
+	case probe.ApplierNotified:
+		p.FirstLimitIsUnseen = false
 	case probe.MapWriteEnd:
 		// The event does not say whether it has created or deleted the counters, but the two alternate.
 		p.counters[e.Group] = &Counters{Exist: !p.Counters(e.Group).Exist, ExistChanged: t.now, ThrottledChanged: t.now}
@@ -163,6 +173,7 @@ func (t *Tracker) reach(p *Process, e *history.Event) *Permit {
 		t.count(p.counters[e.Detail], e)
 	case probe.AcquireBegin:
 		t.limits.sawRequest(e)
+		p.FirstLimitIsUnseen = false // The throttle's listener is not the last one.
 	case probe.SharedAsk:
 		t.limits.sawRequest(e)
 		t.permits.waiting[requester{e.Node, e.Search}] = true

@@ -159,6 +159,7 @@ const positionsOf = (u, faults) => faults.map(f => [f.from, f.to].map(ns => u.va
 
 /**
  * Draws a line where each fault or change begins, over the series, which may hide its band. Its letter is above the plot.
+ * A dashed line marks the end of a fault during another one.
  * @param {import('uplot')} u
  * @param {Timeline['faults']} faults
  */
@@ -175,6 +176,11 @@ function drawMarks(u, faults) {
     const top = places[i] ? firstTop + places[i].line * size : bbox.top;
     ctx.fillRect(start, top, ratio, bbox.top + bbox.height - top);
   });
+  // A band's edge shows where its fault ends, unless another band covers that edge.
+  const bands = positionsOf(u, faults.flatMap(f => f.bands ?? f)).filter(([from, to]) => from < to);
+  for (const [, end] of bands.filter(([, to]) => bands.some(other => other[0] < to && to < other[1]))) {
+    for (let y = bbox.top; y < bbox.top + bbox.height; y += 6 * ratio) ctx.fillRect(end, y, ratio, 3 * ratio);
+  }
   places.forEach(({x, line}, i) => {
     const letter = letterOf(i), left = x + 2 * ratio, top = firstTop + line * size;
     ctx.clearRect(left, top, ctx.measureText(letter).width, size); // The line of a later event may pass here.

@@ -40,5 +40,14 @@ function link(changes) {
   const all = Object.entries({...address(), ...changes}).filter(([, value]) => value !== undefined && value !== '');
   return '#' + new URLSearchParams(all);
 }
-const go = changes => location.replace(link(changes));
+/**
+ * Changes the address, and stays at the same place. An empty address would scroll to the top.
+ * @param {Record<string, unknown>} changes
+ */
+function go(changes) {
+  const [x, y] = [scrollX, scrollY];
+  location.replace(link(changes));
+  scrollTo(x, y);
+}
+
 const within = (n, least, most) => Math.min(Math.max(n, least), most);

@@ -13,15 +13,15 @@ const marked = (value, changed, wrong) => changed ? h('mark', {class: wrong && '
  * @param {Holders} searches
  * @param {string} [style] the class of each name
  */
-function namesText({names, more, changed}, style) {
+function searchesText({names, more, changed}, style) {
   const listed = names?.map((name, i) => [i > 0 && ' ', h('span', {class: style}, name)]);
   return marked(listed ? [listed, more && ` and ${number(more)} more`] : 'none', changed);
 }
 
 /** @param {Holders} bucket */
 function holdersText(bucket) {
-  return h('div', {class: bucket.names && 'bucket'}, namesText(bucket, 'held'), h('span', {class: 'soft'}, `, ${bucket.limit}`),
-    bucket.waiting && h('div', {}, 'waiting: ', namesText(bucket.waiting)));
+  return h('div', {class: bucket.names && 'bucket'}, searchesText(bucket, 'held'), h('span', {class: 'soft'}, `, ${bucket.limit}`),
+    bucket.waiting && h('div', {}, 'waiting: ', searchesText(bucket.waiting)));
 }
 
 /** @param {GroupState} group */

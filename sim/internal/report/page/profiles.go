@@ -191,9 +191,21 @@ func (s profileSet) table(places map[*result.Result]int, stated map[string]bool,
 	if steps == nil || s.rank <= someInconclusive {
 		t.Rows = summaryRows(s.runs)
 	}
-	shown, footer := shownSteps(steps, alone)
+	shown, footer := shownSteps(steps, alone, s.describeSameSteps())
 	t.Rows, t.Footer = append(t.Rows, shown...), footer
 	return t
+}
+
+// describeSameSteps returns the footer for a table whose steps have equal rows. A row omits the text of a 429.
+func (s profileSet) describeSameSteps() string {
+	isThrottled := func(r *result.Result) bool { return r.Searches.Causes != result.Causes{} }
+	hasOtherText := func(r *result.Result) bool {
+		return r.NodeSwitches().RejectionText != s.runs[0].NodeSwitches().RejectionText
+	}
+	if slices.ContainsFunc(s.runs, isThrottled) && slices.ContainsFunc(s.runs, hasOtherText) {
+		return "Every step has the same status, but the texts of the 429s differ. Click a profile to see its messages."
+	}
+	return "Every step has the same result. Click a profile to see its messages."
 }
 
 // bugRows returns a row for each known bug that any of the runs has reproduced. stated has the rows that earlier

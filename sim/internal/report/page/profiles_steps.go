@@ -88,17 +88,20 @@ func (r profileRow) merged() profileRow {
 // shownSteps chooses the steps that a table shows. If the page has no other [profileSet], and the steps are few, it
 // returns them all. Otherwise it returns the first steps whose results differ between the profiles. If there is
 // room, it adds the registration lags, and the steps before the first difference, provided that those are no more
-// than [maxPrelude]. The footer counts the differing steps that were left out.
-func shownSteps(steps []profileRow, alone bool) (shown []profileRow, footer string) {
+// than [maxPrelude]. The footer counts the differing steps that were left out, or is ifSame if none differs.
+func shownSteps(steps []profileRow, alone bool, ifSame string) (shown []profileRow, footer string) {
 	room := maxStepsAmong
 	if alone {
 		room = maxStepsAlone
 	}
+	first := slices.IndexFunc(steps, profileRow.differs)
+	if steps != nil && first < 0 {
+		footer = ifSame
+	}
 	if alone && len(steps) <= room {
-		return steps, ""
+		return steps, footer
 	}
 
-	first := slices.IndexFunc(steps, profileRow.differs)
 	for i, r := range steps {
 		isShortPrelude := i < first && first <= maxPrelude
 		if r.differs() || r.beginsLag || isShortPrelude {
@@ -108,11 +111,8 @@ func shownSteps(steps []profileRow, alone bool) (shown []profileRow, footer stri
 	if len(shown) > room {
 		shown = slices.DeleteFunc(shown, func(r profileRow) bool { return !r.differs() })
 	}
-	switch {
-	case len(shown) > room:
+	if len(shown) > room {
 		return shown[:room], fmt.Sprintf("The profiles differ in %s.", english.Count(len(shown)-room, "more step"))
-	case steps != nil && !slices.ContainsFunc(shown, profileRow.differs):
-		return shown, "Every step has the same result, so clients see no difference. Click a profile to see its messages."
 	}
-	return shown, ""
+	return shown, footer
 }

@@ -44,6 +44,8 @@ type raceRank int
 
 const (
 	failingRow raceRank = iota
+	// furtherFailingRow has a schedule that the terminal does not print, and whose steps the result may lack.
+	furtherFailingRow
 	knownBugRow
 	expectedFailureRow
 	otherRow
@@ -102,6 +104,9 @@ func outcomeRow(r *result.Result, o *result.Outcome) raceRow {
 		row = raceRow{Label: "forbidden", Fails: true, Schedule: o.Schedule}
 	case o.Violating > 0: // The outcome's own schedule may be one that passes.
 		row = raceRow{Label: report.ViolationOf(o), Fails: true, Schedule: o.ViolatingSchedule}
+		if !rowOfSchedule(r, row.Schedule).Fails {
+			row.rank = furtherFailingRow
+		}
 	default:
 		row = rowOfSchedule(r, o.Schedule)
 	}

@@ -84,7 +84,7 @@ function drawCurves(box, run, timeline, filters) {
   const charts = [...tallied, ...timeline ? [...others].map(([name, attempts]) => ({name, counted: 'attempts', series: seriesOf(attempts, timeline, filters)})) : []];
   if (charts.length) {
     const caption = captionOf(tallied.length > 0, others.size > 0, loads.find(l => others.has(l.name)));
-    box.append(h('h2', {}, 'Searches'), h('p', {class: 'soft'}, caption),
+    box.append(h('h2', {}, 'Searches'), h('p', {class: 'soft'}, caption, filters.group && timeline && aboutInferredGroups(timeline.clients)),
       h('div', {id: 'series'}, charts.slice(0, shownLoads).map(({name, counted, series}) => seriesCharts(name, counted, series, axis))));
   }
   if (charts.length > shownLoads) box.append(h('p', {class: 'soft'}, `${many(charts.length - shownLoads, 'more load')} not shown.`));
@@ -95,6 +95,12 @@ function drawCurves(box, run, timeline, filters) {
   const dropped = timeline.dropped ? `; ${number(timeline.dropped)} later ones were not kept` : '';
   box.append(h('p', {class: 'soft'}, `Permits and attempts are based on ${number(timeline.events)} events${dropped}.`,
     filtered && used.size > 0 && ' A filter chooses among the buckets, but each chart has all searches of its bucket.', ' Click a chart to jump to the steps at that time.'));
+}
+
+/** @param {RunClient[]} clients */
+function aboutInferredGroups(clients) {
+  const inferred = clients.filter(c => c.inferred).length;
+  return inferred > 0 && ` ${many(inferred, 'attempt')} of this run reached no coordinator. Each counts for the group that its sender had before and after it, or else for “(unknown)”.`;
 }
 
 /**

@@ -7,6 +7,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/sim/internal/outcome"
+	"github.com/wlmsim/wlmsim/sim/internal/report"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -27,6 +28,7 @@ type sizeFigures struct {
 	P95Axis       sizeAxis           `json:"p95_axis"`
 	Concurrency   []concurrencyChart `json:"concurrency,omitempty"`
 	Commands      []string           `json:"commands,omitempty"` // see [result.Sizing].Commands
+	Legend        []string           `json:"legend,omitempty"`
 	sizeChoice
 }
 
@@ -84,7 +86,7 @@ func newSizeFigures(s *result.Sizing) *sizeFigures {
 	drawn := drawnName(s)
 	others := slices.DeleteFunc(slices.Clone(s.Names), func(name string) bool { return name == drawn })
 	f := &sizeFigures{Names: append([]string{drawn}, others...), Lines: make([]sizeLine, len(s.Lines))}
-	f.Titles, f.Commands = titlesOf(s.Set), s.Commands
+	f.Titles, f.Commands, f.Legend = titlesOf(s.Set), s.Commands, report.SizeLegend(s)
 	for _, name := range f.Names {
 		for i, c := range outcome.SizeColumns(s, name) {
 			switch {
@@ -165,6 +167,7 @@ func describeLine(l result.Line, titles []string) (name string, cells []string) 
 		cells[0] = "no limit"
 	default:
 		cells[0] = "as in the file"
+		return "the file's limits", cells
 	}
 	return cells[0], cells
 }

@@ -91,7 +91,7 @@ function showSize(main, r) {
     h('h1', {}, failed && h('span', {class: 'fault'}, '✕ '), answer.replace(/\.$/, '')),
     ...warnings(r),
     h('div', {class: 'sentences'}, paragraphs(s.answer.slice(1, summary)), r.about && h('p', {class: 'soft'}, r.about)),
-    ...lines.every(l => l.minor) ? [] : [wide(table), ...aboutLost, users],
+    ...lines.every(l => l.minor) ? [] : [wide(table), ...aboutLost, h('p', {class: 'soft', id: 'legend'}, view.legend?.join(' ')), users],
     h('div', {class: 'sentences'}, view.concurrency?.map(concurrency), caveats.length > 0 && h('h2', {}, 'Caveats'), paragraphs(caveats), requests(s.requests)),
     h('h2', {}, 'Run it again'), ...command(r.repeat));
 

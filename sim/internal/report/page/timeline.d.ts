@@ -16,6 +16,7 @@ interface RunRow {
 }
 
 interface RunClient {
+  inferred?: boolean,
   node: string, user?: string, group?: string, series?: string, from: number, layer?: number, bin?: number,
   acquired?: number, released?: number, buckets?: number[],
 }

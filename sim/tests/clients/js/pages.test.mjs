@@ -460,7 +460,8 @@ test('charts, timeline and table agree for every shipped scenario with a load', 
       delete charts[`${load} only timed out`];
       delete table[`${load} timed out`];
     }
-    assert.deepEqual(charts, table, file);
+    // A wait is no outcome, so no layer has it.
+    assert.deepEqual(charts, Object.fromEntries(Object.entries(table).filter(([key]) => !key.endsWith(' queued'))), file);
   }
 });
 

@@ -177,3 +177,36 @@ test('a script error is shown on the page', async () => {
   await page.evaluate(`dispatchEvent(new PromiseRejectionEvent('unhandledrejection', {promise: Promise.resolve(), reason: '<b>why</b>'}))`);
   assert.match(await page.innerText('main'), /^A bug in wlmsim has stopped this page: <b>why<\/b>/);
 });
+
+test('a failed exploration opens on the schedule that the terminal prints, at the violation', async () => {
+  await open('explore-step-failed');
+  assert.deepEqual(await texts('#outcomes tr.current code'), ['b×3 a×7 c×7 b×7']);
+  assert.match(await page.innerText('#steps [aria-current]'), /a.*gets 429/s);
+  assert.match(await page.innerText('#node .fault'), /status is 429, expected 200/);
+});
+
+test('the filter for a group has the errors of an outage, and clearing it keeps the place', async () => {
+  await open('run-outage', '#group=shop');
+  await page.locator('#series .u-legend', { hasText: 'errors (45)' }).waitFor();
+  const filter = page.getByLabel('Group');
+  await filter.scrollIntoViewIfNeeded();
+  await filter.selectOption('');
+  await drawn('#');
+  assert.ok(await page.evaluate(() => scrollY) > 0);
+});
+
+test('profiles whose 429s have different texts say so', async () => {
+  await open('run-texts');
+  assert.match(await page.innerText('.side-by-side'), /the texts of the 429s differ/);
+});
+
+test('Find says if nothing matches', async () => {
+  await open('run-seeds');
+  await find('nothing like this');
+  assert.match(await page.innerText('main'), /No result matches “nothing like this”/);
+});
+
+test('size explains its columns as the terminal does', async () => {
+  await open('size-failing');
+  assert.match(await page.innerText('#legend'), /The column "rejected" is/);
+});

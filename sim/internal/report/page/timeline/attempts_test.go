@@ -1,9 +1,11 @@
 package timeline_test
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
 
 	"github.com/wlmsim/wlmsim/sim/internal/report/page/timeline"
 )
@@ -45,4 +47,63 @@ steps:
 	require.Equal(t, []timeline.BinValue{{1, 1}, {2, 2}, {3, 1}, {5, 0}}, run.Buckets[0].Peaks)
 	require.Equal(t, 2, run.Buckets[0].Peak)
 	require.Nil(t, run.Buckets[0].Uncounted)
+}
+
+func TestValuesOfEachFilterAddUpToTheTotals(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		fault := rapid.SampledFrom([]string{"crash: c1", "crash: d1", "pause: c1", "leave: c2", "crash: all", "link: [c1, rest], loss: 1"}).Draw(rt, "fault")
+		r := runBuilder(t, fmt.Sprintf(`seed: %d
+cluster: {managers: 1, coordinators: 2, data: 1}
+groups: {shop: {node_limit: 1}, etl: {node_limit: 1, by: username}}
+load:
+  web: {group: shop, every: 250ms, takes: 300ms, for: 3s}
+  batch: {group: etl, users: 3, rate: 3/s, for: 3s, cancel_after: 1s}
+steps:
+  - {at: %dms, %s, for: 1s, allow_no_effect: true}
+  - {at: 1500ms, search: one, group: shop, via: c1}`, rapid.Uint16().Draw(rt, "seed"), rapid.IntRange(600, 2500).Draw(rt, "at"), fault), "")
+		run := timeline.OfRun(r, r.History.Events())
+		run.SortIntoBins(10)
+
+		sent := map[string]int{} // by load
+		for _, c := range run.Clients {
+			if c.Series != "" {
+				require.NotContains(rt, []string{c.Node, c.User, c.Group}, "", "no value of some filter selects this attempt")
+				require.Positive(rt, c.Layer)
+			}
+			if c.Group == map[string]string{"web": "shop", "batch": "etl"}[c.Series] {
+				sent[c.Series]++
+			}
+		}
+		require.Equal(rt, r.Loads["web"].Sent, sent["web"])
+		if batch := r.Loads["batch"]; batch.Served > 0 {
+			require.Equal(rt, batch.Sent, sent["batch"])
+		}
+	})
+}
+
+func TestGroupHasTheErrorsOfAnOutage(t *testing.T) {
+	r := runBuilder(t, `cluster: {coordinators: 1, data: 2}
+groups: {shop: {node_limit: 10}}
+load: {web: {group: shop, rate: 10/s, for: 15s}}
+steps: [{at: 5s, crash: c1, for: 5s}]`, "")
+	run := timeline.OfRun(r, r.History.Events())
+	layers, counts := run.SortIntoBins(15).Layers, map[string]int{}
+	for _, c := range run.Clients {
+		if c.Group == "shop" {
+			counts[layers[c.Layer-1].Label]++
+		}
+	}
+	require.Equal(t, map[string]int{"served": 94, "errors": 45}, counts)
+}
+
+func TestPanelHasNoLimitWhileTheFirstOneIsLate(t *testing.T) {
+	const file = `steps:
+  - {at: 1s, delay: applier.published, node: d1, for: 5s}
+  - {at: 1s, put_group: new, node_limit: 1}
+  - {at: 2s, search: first, group: new, via: d1}
+  - {at: 7s, search: second, group: new, via: d1}`
+	for switches, inLag := range map[string]string{"": "no limit until a listener", "switches: {gate: none}\n": "limit 1$"} {
+		r := runBuilder(t, switches+file, "")
+		requireLines(t, describeRun(timeline.OfRun(r, r.History.Events())), []string{`first .*\] ` + inLag, `second .*\] limit 1$`}, "second .*no limit")
+	}
 }

@@ -21,6 +21,8 @@ type Client struct {
 	Node  string `json:"node"`
 	User  string `json:"user,omitempty"`
 	Group string `json:"group,omitempty"`
+	// GroupIsInferred is set if no coordinator has reported the group; see [inferGroups].
+	GroupIsInferred bool `json:"inferred,omitempty"`
 	// Series names the chart that counts the attempt: the name of its load, "steps" or "sent to ALIAS". It is ""
 	// for a nested search, and for a request that is no search.
 	Series string        `json:"series,omitempty"`
@@ -53,6 +55,9 @@ type Client struct {
 	toldNodes []string // the nodes to which the search's shard requests have carried its user or role name
 	activity  activity // the client's state after the last event that has been put into a row
 }
+
+// stepSeries is the [Client.Series] of the searches that no load has sent.
+const stepSeries = "steps"
 
 // nestedSuffix follows the name of a nested search in a row.
 const nestedSuffix = " (nested search)"
@@ -255,7 +260,7 @@ func (cs *clients) seriesOf(sent *history.Event) string {
 			return load
 		}
 	}
-	return "steps"
+	return stepSeries
 }
 
 // observe updates the client c from its event e, which has the index i.

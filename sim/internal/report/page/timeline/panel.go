@@ -11,6 +11,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/report/nodestate"
 	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/wlm"
 )
 
 // maxListed is how many groups, buckets or holders are named before "and N more".
@@ -62,10 +63,13 @@ type panels struct {
 	by map[uint64]cluster.Attribute
 	// firstState is the text for version 0 of the cluster state, such as "an empty state".
 	firstState string
+	hasGate    bool // See [wlm.GateListener].
 }
 
-func newPanels(limits nodestate.RecordedLimits, uncounted *uncountedPermits, firstState string) *panels {
-	return &panels{nodes: nodestate.New(limits), uncounted: uncounted, by: map[uint64]cluster.Attribute{}, firstState: firstState}
+func newPanels(r *result.Result, limits nodestate.RecordedLimits, uncounted *uncountedPermits, firstState string) *panels {
+	return &panels{
+		hasGate: r.NodeSwitches().Gate == wlm.GateListener,
+		nodes:   nodestate.New(limits), uncounted: uncounted, by: map[uint64]cluster.Attribute{}, firstState: firstState}
 }
 
 // observe reads event i.
@@ -114,10 +118,17 @@ func (p *panels) group(process *nodestate.Process, name string, f focus) Group {
 	}
 
 	limit, known := p.nodes.Limit(process, name)
+	isLate := p.hasGate && process.FirstLimitIsUnseen && limit.NodeLimit+limit.SharedLimit > 0
+	if isLate {
+		limit = result.GroupLimit{Group: name}
+	}
 	all, count, changed := p.nodes.Buckets(process, name)
 	uncounted := p.uncountedHolders(name, f.since)
 	if count == 0 {
 		only := Holders{Changed: changed > f.since || uncounted.Changed, Limit: describeLimits(limit, known)}
+		if isLate {
+			only.Limit += " until a listener has seen the first limit"
+		}
 		if uncounted.Names != nil {
 			only.Names, only.More, only.Limit = uncounted.Names, uncounted.More, uncounted.Limit+"; "+only.Limit
 		}

@@ -95,6 +95,7 @@ func ofRun(r *result.Result, events *history.List) *Run {
 	timeline := &Run{Clients: b.clients.all, Messages: b.messages()}
 	timeline.Rows = b.rows()
 	timeline.Buckets = b.addPanels(timeline.Rows)
+	completeFilterValues(timeline.Clients) // The rows must not have these values in their texts.
 	if events.Len() > 0 {
 		timeline.End = events.Event(events.Len() - 1).At
 	}
@@ -269,7 +270,7 @@ func (r *RunRow) addGroup(group string) {
 // addPanels gives each row the state of its node. It also returns the charts of the buckets, because they need the
 // same pass through the nodes' states.
 func (b *runBuilder) addPanels(rows []*RunRow) []*Bucket {
-	panels := newPanels(nodestate.LimitsOfRun(b.result), b.uncounted, "an empty state")
+	panels := newPanels(b.result, nodestate.LimitsOfRun(b.result), b.uncounted, "an empty state")
 	charts := newCharts(panels.nodes, b.uncounted)
 	limits := newLimitChanges(b.result)
 	lagEnds := map[string]int{} // by node: the event that ends its latest lag, if that lag lasts a millisecond or more

@@ -49,7 +49,7 @@ func OfExploration(r *result.Result) map[string]*Schedule {
 	all := map[string]*Schedule{}
 	add := func(text string, steps []result.Step, limits []result.LimitChange) {
 		if len(steps) > 0 && all[text] == nil {
-			all[text] = newScheduleBuilder(r.Exploration.Setup, steps, limits).timeline(r.Checks, text)
+			all[text] = newScheduleBuilder(r, steps, limits).timeline(text)
 		}
 	}
 	for _, o := range r.Exploration.Outcomes {
@@ -64,6 +64,7 @@ func OfExploration(r *result.Result) map[string]*Schedule {
 // scheduleBuilder has what is known of a schedule's steps. The fields steps and events begin with the setup, which
 // is what happened before the explored steps.
 type scheduleBuilder struct {
+	result   *result.Result
 	steps    []result.Step
 	events   history.List
 	limits   []result.LimitChange
@@ -72,8 +73,9 @@ type scheduleBuilder struct {
 	lanes    lanes
 }
 
-func newScheduleBuilder(setup, steps []result.Step, limits []result.LimitChange) *scheduleBuilder {
-	s := &scheduleBuilder{steps: slices.Concat(setup, steps), limits: limits, start: len(setup), lanes: newLanes(steps)}
+func newScheduleBuilder(r *result.Result, steps []result.Step, limits []result.LimitChange) *scheduleBuilder {
+	setup := r.Exploration.Setup
+	s := &scheduleBuilder{result: r, steps: slices.Concat(setup, steps), limits: limits, start: len(setup), lanes: newLanes(steps)}
 	for _, step := range s.steps {
 		bucket, _ := strconv.ParseUint(step.Bucket, 16, 64) // It is 0 for a step without a bucket.
 		s.events.Append(history.Event{
@@ -85,13 +87,13 @@ func newScheduleBuilder(setup, steps []result.Step, limits []result.LimitChange)
 	return s
 }
 
-func (s *scheduleBuilder) timeline(checks []result.Check, text string) *Schedule {
+func (s *scheduleBuilder) timeline(text string) *Schedule {
 	rows := s.rows()
 	s.addWords(rows)
 	s.addHandovers(rows)
 	s.addLags(rows)
 	s.addPanels(rows)
-	addViolations(rows, checks, text)
+	s.addViolations(rows, text)
 	return &Schedule{Lanes: s.lanes.all, Rows: rows, Steps: s.steps[len(s.steps)-1].Number}
 }
 
@@ -232,7 +234,7 @@ func (s *scheduleBuilder) shade(rows []*ScheduleRow, lag *narration.Lag) {
 }
 
 func (s *scheduleBuilder) addPanels(rows []*ScheduleRow) {
-	panels := newPanels(s.recordedLimits(), findUncountedPermits(&s.events, s.narrator), "the initial state")
+	panels := newPanels(s.result, s.recordedLimits(), findUncountedPermits(&s.events, s.narrator), "the initial state")
 	groups := s.shownGroups()
 
 	next := 0
@@ -281,23 +283,33 @@ func (s *scheduleBuilder) shownGroups() map[string][]string {
 	return groups
 }
 
-// addViolations marks the last row of each step at which a check has found something. A failed invariant that
-// names no step is shown at the end.
-func addViolations(rows []*ScheduleRow, checks []result.Check, schedule string) {
-	for _, c := range checks {
-		if c.Schedule != schedule || len(rows) == 0 {
+// addViolations marks the last row of each step at which a check has found something. A failed check that names no
+// step is shown at the response that it is about, or else at the end.
+func (s *scheduleBuilder) addViolations(rows []*ScheduleRow, schedule string) {
+	for _, c := range s.result.Checks {
+		if c.Schedule != schedule || len(rows) == 0 || c.Step == 0 && c.Verdict != check.Failed {
 			continue
 		}
 		row := rows[len(rows)-1]
-		if c.Step > 0 {
-			after := slices.IndexFunc(rows, func(r *ScheduleRow) bool { return r.Number > uint64(c.Step) })
+		if step := cmp.Or(c.Step, s.responseExpectedBy(&c)); step > 0 {
+			after := slices.IndexFunc(rows, func(r *ScheduleRow) bool { return r.Number > uint64(step) })
 			if after >= 0 {
 				row = rows[max(0, after-1)]
 			}
 			row.Wrong = true
-		} else if c.Verdict != check.Failed || c.FromScenario() {
-			continue
 		}
 		row.Violation = cmp.Or(row.Violation, c.Summary, c.Message)
 	}
+}
+
+// responseExpectedBy returns the number of the step in which a client gets the response that a check is about, as
+// "expect search a: 200" is about that of search a. It returns 0 for other checks.
+func (s *scheduleBuilder) responseExpectedBy(c *result.Check) int {
+	for _, step := range s.steps[s.start:] {
+		isOfSearch := step.Kind == history.RequestAnswered && strings.HasPrefix(c.Name, "expect search "+step.Search+": ")
+		if isOfSearch || step.Kind == history.WriteEnd && strings.HasPrefix(c.Name, "expect "+step.Detail+": ") {
+			return step.Number
+		}
+	}
+	return 0
 }
