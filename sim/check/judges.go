@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
@@ -41,7 +42,7 @@ func (j *judges) catchUp(n *limiterNode, process incarnation, at time.Duration) 
 	j.model.mu.Lock()
 	defer j.model.mu.Unlock()
 	if w := j.model.nodes[process]; w != nil && n.told == nil {
-		n.told = w.published
+		n.told = cmp.Or(w.first, w.published)
 		n.Publish(n.told.State, at)
 	}
 	for n.told != nil && n.told.next != nil && n.told.next.Version() <= n.newest {

@@ -85,6 +85,7 @@ func (c *requestQueues) observeDecision(e *history.Event) {
 		for _, check := range []*queueCheck{&c.bounded, &c.ordered, &c.moves} {
 			check.notChecked("the nodes' cluster states were not recorded")
 		}
+		c.ended[incarnationOf(e)] = true // The replay cannot go on without this decision.
 		return
 	}
 

@@ -1,6 +1,7 @@
 package explore_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -8,6 +9,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/explore"
+	"github.com/wlmsim/wlmsim/sim/result"
 )
 
 const waiterBehindOneOfTwoHolds = `
@@ -32,4 +34,17 @@ func TestOnlyTheHoldBeforeAWaiterEnds(t *testing.T) {
 func TestExplorationHasNoValueForWaited(t *testing.T) {
 	text := strings.Replace(waiterBehindOneOfTwoHolds, "VALUE", "waiter.waited", 1)
 	require.Equal(t, check.Inconclusive, run(t, parse(t, text+"expect: [value == 0s]"), explore.Options{}).Verdict)
+}
+
+func TestQueueIsCheckedIfTheSetupUpdatesTheStateAfterASearch(t *testing.T) {
+	r := run(t, parse(t, `
+profile: "3.11"
+groups: {g: {node_limit: 1, queue: 1}}
+explore:
+  node: m1
+  before: [{search: early, group: g}, {put_group: g, queue: 2}]
+  actors: {a: [{search: a, group: g}], b: [{search: b, group: g}]}
+  preemptions: 1`), explore.Options{})
+	i := slices.IndexFunc(r.Checks, func(c result.Check) bool { return c.Name == "queue_moves" })
+	require.Equal(t, check.Passed, r.Checks[i].Verdict, r.Checks[i].Message)
 }

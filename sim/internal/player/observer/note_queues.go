@@ -68,7 +68,7 @@ func noteOnImpatience(spec *scenario.Load, s result.Searches) string {
 	if wait <= patience/2 {
 		return ""
 	}
-	return fmt.Sprintf("the clients of load %q leave after %s, but the p95 of their waits in a request queue was %s. "+
+	return fmt.Sprintf("the clients of load %q leave after %s, but the p95 of their waits in a request queue was over half of that. "+
 		"A search that gets its permit that late is often cancelled before it ends, so a shorter queue may serve more.",
-		spec.Name, scenariotime.Short(patience), wait.Round(time.Millisecond))
+		spec.Name, scenariotime.Short(patience))
 }
