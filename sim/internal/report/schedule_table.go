@@ -86,6 +86,14 @@ func firstFailure(checks []result.Check, schedules []shownSchedule) shownSchedul
 	return schedules[0]
 }
 
+// FirstShownSchedule returns the schedule that even a shortened text report shows step by step, or "" if there is none.
+func FirstShownSchedule(r *result.Result) string {
+	if schedules := shownSchedules(r); schedules != nil {
+		return firstFailure(r.Checks, schedules).schedule
+	}
+	return ""
+}
+
 // stepTables writes the schedules from [shownSchedules] step by step. A shortened report (see [printer.condenses])
 // gets only the schedule of the first failure.
 func (p *printer) stepTables(r *result.Result) {

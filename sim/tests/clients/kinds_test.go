@@ -28,6 +28,12 @@ explore:
   node: m1
   actors: {a: [{search: a, group: g, expect: 200}], b: [{search: b, group: g}], c: [{search: c, group: g}]}
   observe: {c: c.status}`,
+	"three-failures.yaml": `profile: "3.11"
+groups: {g: {node_limit: 1, queue: 1}}
+explore:
+  node: m1
+  actors: {a: [{search: a, group: g, expect: 200}], b: [{search: b, group: g, expect: 200}], c: [{search: c, group: g}]}
+expect: [never: c == 429]`,
 	"no-groups.yaml": "load: {web: {rate: 12/s, takes: 750ms, for: 5s}}",
 	"with-steps.yaml": `groups: {web: {node_limit: 4}}
 load: {site: {group: web, rate: 12/s, takes: 750ms, for: 5s}}
@@ -165,6 +171,7 @@ func resultKinds(busyLog string) []resultKind {
 		{"explore-passed", []string{"explore", "holders.yaml", "--preemptions", "0"}, "passed"},
 		{"explore-failed", []string{"explore", "lost-race.yaml", "--preemptions", "0"}, "forbidden"},
 		{"explore-step-failed", []string{"explore", "step-race.yaml", "--preemptions", "1"}, "schedule: b×3 a×7 c×7 b×7"},
+		{"explore-three-failures", []string{"explore", "three-failures.yaml", "--preemptions", "1"}, "expect search a: 200, step by step"},
 		{"explore-never-started", []string{"explore", "holders.yaml", "--preemptions", "0", "--set", "groups.g.shared_limit=2", "--profile", "3.10,reviewed"}, "invalid under profile"},
 		{"explore-timeout-at-once", []string{"explore", "endless-race.yaml", "--timeout", "1ms"}, "timeout after"},
 		{"explore-timeout", []string{"explore", "endless-race.yaml", "--timeout", "300ms"}, "incomplete"},

@@ -29,7 +29,12 @@ type Limit struct {
 	mustBeNew bool
 }
 
-// changeLimit responds with the group, as a node has returned it, and with the [Conclusion].
+// LimitResponse is the response to a [Limit]. In JSON, it is the group with one further field.
+type LimitResponse struct {
+	Group json.RawMessage `json:",embed"` // as a node has returned it
+	Concluded
+}
+
 func (s *server) changeLimit(r *http.Request, l Limit) (any, error) {
 	target, err := targetOf(r)
 	if err != nil {
@@ -39,13 +44,8 @@ func (s *server) changeLimit(r *http.Request, l Limit) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	var response map[string]json.RawMessage
-	if err := json.Unmarshal(group, &response); err != nil {
-		return nil, err
-	}
 	// A limit can be stored before every node has applied it, so the status is read again.
-	response["conclusion"] = json.RawMessage(load.JSON(l.conclude(before, s.Controller.Status(r.Context()), target)))
-	return response, nil
+	return LimitResponse{group, Concluded{l.conclude(before, s.Controller.Status(r.Context()), target)}}, nil
 }
 
 // setLimit returns the group as a node has responded with it, and the cluster's status from just before. If the caller

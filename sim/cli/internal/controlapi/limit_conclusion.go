@@ -13,22 +13,22 @@ import (
 // conclude says what a stored limit has achieved. It has failed unless every running node has applied it. before is
 // the cluster's status from just before the limit was sent, and after that from after the response.
 func (l Limit) conclude(before, after *control.Status, target control.Target) *Conclusion {
-	old, wasUnknown := before.Group(l.Group)
-	g, isUnknown := after.Group(l.Group)
+	old, errBefore := before.Group(l.Group)
+	g, errAfter := after.Group(l.Group)
 	otherNodeLimit := g.NodeLimit != old.NodeLimit && int64(g.NodeLimit) != *l.NodeLimit
 	otherSharedLimit := l.SharedLimit > 0 && g.SharedLimit != old.SharedLimit && int64(g.SharedLimit) != l.SharedLimit
 	switch behind := nodesBehind(after.Nodes, l.isAppliedTo); {
-	case isUnknown == nil && (otherNodeLimit || otherSharedLimit):
+	case errAfter == nil && (otherNodeLimit || otherSharedLimit):
 		return &Conclusion{Failure: fmt.Sprintf("the limit was stored, but other updates overlapped it: group %q now has %s",
 			l.Group, changedLimitsText(old, g))}
 	case behind != "":
 		return &Conclusion{Failure: fmt.Sprintf("the limit is stored, but %s: see %s", behind, target.Command("status"))}
-	case isUnknown != nil:
-		return &Conclusion{Failure: isUnknown.Error()}
+	case errAfter != nil:
+		return &Conclusion{Failure: errAfter.Error()}
 	}
 
 	format := "group %q has %s"
-	if wasUnknown != nil && !l.MustExist { // Say that the group was created, in case its name is a typo.
+	if errBefore != nil && !l.MustExist { // Say that the group was created, in case its name is a typo.
 		format = "created group %q with %s"
 	}
 	c := &Conclusion{Lines: []string{fmt.Sprintf(format, l.Group, changedLimitsText(old, g))}}

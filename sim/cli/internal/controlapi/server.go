@@ -3,6 +3,7 @@ package controlapi
 import (
 	"bytes"
 	"crypto/rand"
+	"encoding"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -173,13 +174,16 @@ func decodeBody(body io.Reader, into any) error {
 	decoder.DisallowUnknownFields()
 	err = decoder.Decode(into)
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && wrong.Field != "" {
-		return fmt.Errorf("%s cannot be %s: want %s", wrong.Field, wrong.Value, describeKind(wrong.Type.Kind()))
+		return fmt.Errorf("%s must be %s", wrong.Field, describeType(wrong.Type))
 	}
 	return err
 }
 
-func describeKind(kind reflect.Kind) string {
-	switch kind {
+func describeType(t reflect.Type) string {
+	if reflect.PointerTo(t).Implements(reflect.TypeFor[encoding.TextUnmarshaler]()) {
+		return `a string such as "5s"`
+	}
+	switch t.Kind() {
 	case reflect.Int, reflect.Int64:
 		return "a whole number of at most " + strconv.Itoa(math.MaxInt32)
 	case reflect.Bool:

@@ -35,7 +35,8 @@ func (s *Status) NoticeOfPartition(nodes ...string) string {
 func (s *Status) noticeOfSides(sides [][]string) string {
 	leader, nodes := s.ResolveLeader(), slices.Concat(sides...)
 	outvotesLeader := func(side []string) bool {
-		others := slices.DeleteFunc(slices.Clone(nodes), func(name string) bool { return slices.Contains(side, name) })
+		// A voter that is on no side still follows the leader.
+		others := slices.DeleteFunc(slices.Clone(s.Voters), func(name string) bool { return slices.Contains(side, name) })
 		return !slices.Contains(side, leader) && s.hasMajorityWithout(others)
 	}
 	return s.noticeOfPartition(nodes, slices.ContainsFunc(sides, outvotesLeader))

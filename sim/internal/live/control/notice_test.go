@@ -22,6 +22,7 @@ func TestFaultSaysWhenTheClusterNoticesIt(t *testing.T) {
 		{"pause", slow, "pause", control.Request{Node: "m2"}, "the cluster takes about 33 s to notice such a fault"},
 		{"pause of the leader", slow, "pause", control.Request{Node: "leader"}, "another leader, and about 64 s in all to remove the old one"},
 		{"partition of the leader", slow, "partition", control.Request{Sides: [][]string{{"leader"}}}, "about 64 s in all"},
+		{"partition of the leader from one follower", slow, "partition", control.Request{Sides: [][]string{{"leader"}, {"m2"}}}, "about 33 s"},
 		{"fast detection", fast, "pause", control.Request{Node: "m2"}, "the cluster takes about 5 s to notice such a fault"},
 		{"pause of all", slow, "pause", control.Request{Node: "all"}, "no other node is running, so none will notice it"},
 		{"partition", slow, "partition", control.Request{Sides: [][]string{{"m3"}}}, "the cluster takes about 33 s to notice such a fault"},

@@ -42,9 +42,9 @@ type Process struct {
 	// have seen it. With [wlm.GateListener], no limit applies meanwhile.
 	FirstLimitIsUnseen bool
 
-	unlimited  bool                 // No limit is in force in the published state.
-	hasNoLimit bool                 // No group has a limit in the published state, whatever the WLM mode.
-	counters   map[string]*Counters // by group
+	unlimited        bool                 // No limit is in force in the published state.
+	noGroupIsLimited bool                 // No group has a limit in the published state, whatever the WLM mode.
+	counters         map[string]*Counters // by group
 }
 
 // Counters are the statistics of a group on a node.
@@ -161,9 +161,9 @@ func (t *Tracker) reach(p *Process, e *history.Event) *Permit {
 	case probe.ApplierPublished:
 		p.Published, p.Version, p.Changed = true, e.Version, t.now
 		p.unlimited = publishesNoLimit(e)
-		hadNoLimit := p.hasNoLimit
-		p.hasNoLimit = e.Detail != "" && !e.StepValues().Limited
-		p.FirstLimitIsUnseen = hadNoLimit && !p.hasNoLimit
+		noGroupWasLimited := p.noGroupIsLimited
+		p.noGroupIsLimited = e.Detail != "" && !e.StepValues().Limited
+		p.FirstLimitIsUnseen = noGroupWasLimited && !p.noGroupIsLimited
 	case probe.ApplierNotified:
 		p.FirstLimitIsUnseen = false
 	case probe.MapWriteEnd:

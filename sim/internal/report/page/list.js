@@ -109,7 +109,7 @@ function showList(main) {
     table.replaceChildren(h('thead', {}, row(...['', 'Scenario', 'What happened', profiles && 'Profile', seeds && 'Seed'].filter(t => t !== false).map(t => h(t ? 'th' : 'td', {class: t === 'Seed' && 'num'}, t)))), body);
     table.hidden = !rows.length;
     left.replaceChildren(
-      rows.length ? '' : `No result matches “${at.find ?? ''}”. `,
+      rows.length ? '' : `No result${only.checked ? ' that did not pass' : ''} matches “${at.find ?? ''}”. `,
       rows.length > listed ? `Showing the first ${listed} of ${number(rows.length)}; use Find to see the rest. ` : '',
       rows.length < found.length ? 'To list runs individually, search for any word, or for a seed as in “seed 7”. ' : '',
       about.results > results.length ? `To stay small, this page omits ${many(about.results - results.length, 'result')} from this list. ` : '',

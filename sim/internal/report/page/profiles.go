@@ -198,7 +198,7 @@ func (s profileSet) table(places map[*result.Result]int, stated map[string]bool,
 
 // describeSameSteps returns the footer for a table whose steps have equal rows. A row omits the text of a 429.
 func (s profileSet) describeSameSteps() string {
-	isThrottled := func(r *result.Result) bool { return r.Searches.Causes != result.Causes{} }
+	isThrottled := func(r *result.Result) bool { return r.Searches.Throttled() > 0 }
 	hasOtherText := func(r *result.Result) bool {
 		return r.NodeSwitches().RejectionText != s.runs[0].NodeSwitches().RejectionText
 	}

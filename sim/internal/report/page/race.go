@@ -43,9 +43,8 @@ type raceRow struct {
 type raceRank int
 
 const (
-	failingRow raceRank = iota
-	// furtherFailingRow has a schedule that the terminal does not print, and whose steps the result may lack.
-	furtherFailingRow
+	rowOfTheTerminal raceRank = iota - 1 // The page opens on the failure that the terminal shows step by step.
+	failingRow
 	knownBugRow
 	expectedFailureRow
 	otherRow
@@ -59,6 +58,10 @@ func newRaceView(r *result.Result) *raceView {
 	}
 	ofChecks := checkRows(r, v.Rows, len(v.Headings))
 	v.Rows = slices.Insert(v.Rows, 0, ofChecks...)
+	first := report.FirstShownSchedule(r)
+	if i := slices.IndexFunc(v.Rows, func(row raceRow) bool { return row.Fails && row.Schedule == first }); i >= 0 {
+		v.Rows[i].rank = rowOfTheTerminal
+	}
 	slices.SortStableFunc(v.Rows, func(a, b raceRow) int { return cmp.Compare(a.rank, b.rank) })
 	for i, row := range v.Rows {
 		v.Rows[i].Repeat, _ = replaycmd.OfSchedule(r, row.Schedule) // The script falls back on the result's command.
@@ -104,9 +107,6 @@ func outcomeRow(r *result.Result, o *result.Outcome) raceRow {
 		row = raceRow{Label: "forbidden", Fails: true, Schedule: o.Schedule}
 	case o.Violating > 0: // The outcome's own schedule may be one that passes.
 		row = raceRow{Label: report.ViolationOf(o), Fails: true, Schedule: o.ViolatingSchedule}
-		if !rowOfSchedule(r, row.Schedule).Fails {
-			row.rank = furtherFailingRow
-		}
 	default:
 		row = rowOfSchedule(r, o.Schedule)
 	}

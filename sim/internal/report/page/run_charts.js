@@ -84,7 +84,7 @@ function drawCurves(box, run, timeline, filters) {
   const charts = [...tallied, ...timeline ? [...others].map(([name, attempts]) => ({name, counted: 'attempts', series: seriesOf(attempts, timeline, filters)})) : []];
   if (charts.length) {
     const caption = captionOf(tallied.length > 0, others.size > 0, loads.find(l => others.has(l.name)));
-    box.append(h('h2', {}, 'Searches'), h('p', {class: 'soft'}, caption, filters.group && timeline && aboutInferredGroups(timeline.clients)),
+    box.append(h('h2', {}, 'Searches'), h('p', {class: 'soft'}, caption, filtered && timeline && [allAttempts(timeline), filters.group && aboutInferredGroups(timeline.clients)]),
       h('div', {id: 'series'}, charts.slice(0, shownLoads).map(({name, counted, series}) => seriesCharts(name, counted, series, axis))));
   }
   if (charts.length > shownLoads) box.append(h('p', {class: 'soft'}, `${many(charts.length - shownLoads, 'more load')} not shown.`));
@@ -97,10 +97,19 @@ function drawCurves(box, run, timeline, filters) {
     filtered && used.size > 0 && ' A filter chooses among the buckets, but each chart has all searches of its bucket.', ' Click a chart to jump to the steps at that time.'));
 }
 
+/**
+ * Gives the totals to which a filter's values add up. With retries, they exceed those of the searches.
+ * @param {RunTimeline} timeline
+ */
+function allAttempts({clients, attempts: {layers}}) {
+  const counts = layers.map(({label}, i) => `${number(clients.filter(c => c.layer === i + 1).length)} ${label}`);
+  return ` Without a filter, the attempts are: ${counts.join(', ')}.`;
+}
+
 /** @param {RunClient[]} clients */
 function aboutInferredGroups(clients) {
   const inferred = clients.filter(c => c.inferred).length;
-  return inferred > 0 && ` ${many(inferred, 'attempt')} of this run reached no coordinator. Each counts for the group that its sender had before and after it, or else for “(unknown)”.`;
+  return inferred > 0 && ` ${many(inferred, 'attempt')} of this run reached no coordinator. Each counts for the group that its sender names, or had before and after it, or else for “(unknown)”.`;
 }
 
 /**

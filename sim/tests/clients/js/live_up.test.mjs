@@ -496,9 +496,18 @@ test('the forms and the faults say what the user has chosen', limits, async (t) 
     }
   });
 
+  await t.test('a chosen "Per" stays for a new group, but does not change an existing one', async () => {
+    await page.fill('#limit [name=group]', 'other');
+    await page.selectOption('#limit [name=by]', 'role');
+    await page.fill('#limit [name=group]', 'g');
+    assert.equal(await page.inputValue('#limit [name=by]'), 'username');
+    await submit(page, 'limit', { group: 'teams' });
+    await shows(page, '#limit output', /created group "teams" .* for each role/);
+  });
+
   await t.test('a number that is too large gets a sentence', async () => {
     await submit(page, 'limit', { node_limit: '1e30' });
-    await shows(page, '#limit output', /node_limit cannot be number 1e\+30: want a whole number/);
+    await shows(page, '#limit output', /node_limit must be a whole number/);
   });
 
   await t.test('each fault has one line, and none is cut off', async () => {

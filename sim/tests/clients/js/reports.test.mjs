@@ -183,11 +183,14 @@ test('a failed exploration opens on the schedule that the terminal prints, at th
   assert.deepEqual(await texts('#outcomes tr.current code'), ['b×3 a×7 c×7 b×7']);
   assert.match(await page.innerText('#steps [aria-current]'), /a.*gets 429/s);
   assert.match(await page.innerText('#node .fault'), /status is 429, expected 200/);
+  await open('explore-three-failures');
+  assert.match(await page.innerText('#node .fault'), /search a: status is 429/);
 });
 
 test('the filter for a group has the errors of an outage, and clearing it keeps the place', async () => {
   await open('run-outage', '#group=shop');
   await page.locator('#series .u-legend', { hasText: 'errors (45)' }).waitFor();
+  assert.match(await page.innerText('main'), /Without a filter, the attempts are: 94 served, 45 errors\./);
   const filter = page.getByLabel('Group');
   await filter.scrollIntoViewIfNeeded();
   await filter.selectOption('');

@@ -4,6 +4,8 @@
 /** @type {{curl: string, steps: string[], layers: {name: string, label: string}[], throttling: ThrottlingTables}} */
 const about = JSON.parse($('about').textContent);
 const apiURL = `${location.origin}/_wlmsim/ctl/`;
+// A command that wlmsim up suggests would reach the cluster at the default port without this flag.
+const ctlFlags = location.port === '9199' ? '' : `--control ${location.origin}`;
 const statusTimeoutMs = 8000;
 const probeTimeoutMs = 1000;
 
@@ -80,7 +82,7 @@ function outcomeOf({conclusion: {lines: [summary, ...details] = [], warnings = [
  * @param {(name: string, options: RequestInit) => Promise<any>} exchange makes the request and reads its response
  */
 function send([name, body], exchange = request) {
-  const post = () => exchange(name, {method: 'POST', body: JSON.stringify(body)});
+  const post = () => exchange(name, {method: 'POST', body: JSON.stringify(body), headers: {'X-Wlmsim-Ctl-Flags': encodeURIComponent(ctlFlags)}});
   return slowCommands.includes(name) ? withConnection(post) : post();
 }
 

@@ -18,6 +18,9 @@ let defaultBy = 'username';
 /** What each group was last limited by. The cluster forgets that with the limit, but the user has not changed it. @type {Map<string, string>} */
 const lastBy = new Map();
 
+/** What the user has chosen under "Per" and not sent yet, and the group that the form named then. @type {{by: string, group: string} | undefined} */
+let chosenBy;
+
 /** @param {Group} group */
 const isLimited = group => group.node_limit > 0 || group.shared_limit > 0;
 
@@ -41,12 +44,13 @@ function fillLimitForm() {
   const group = limitField('group'), userGroups = currentGroups.filter(g => !g.demo);
   if (!group.dataset.edited) group.value = (userGroups.find(g => g.name === group.value) ?? userGroups.find(isLimited) ?? userGroups[0])?.name ?? group.defaultValue;
   const current = currentGroups.find(g => g.name === typedIn(group));
-  const node_limit = current?.node_limit ?? limitField('node_limit').defaultValue;
-  const by = lastBy.get(typedIn(group)) ?? current?.by ?? defaultBy;
-  for (const [name, value] of Object.entries({node_limit, by})) {
-    const field = limitField(name);
-    if (!field.dataset.edited && field.value !== String(value)) field.value = String(value);
-  }
+  const limit = limitField('node_limit'), shown = String(current?.node_limit ?? limit.defaultValue);
+  if (!limit.dataset.edited && limit.value !== shown) limit.value = shown;
+
+  // A choice that was made for another group must not change what this one is limited by.
+  const name = typedIn(group), chosen = chosenBy?.group === name || !lastBy.has(name) ? chosenBy?.by : undefined;
+  const by = chosen ?? lastBy.get(name) ?? current?.by ?? defaultBy;
+  if (limitField('by').value !== by) limitField('by').value = by;
 }
 
 /**
@@ -140,7 +144,7 @@ function connectForms() {
       const field = /** @type {HTMLInputElement} */ (event.target);
       field.dataset.edited = 'true';
       if (form.id === 'limit') limitField('group').dataset.edited = 'true';          // A typed limit must not move to another group.
-      if (field === limitField('group')) delete limitField('by').dataset.edited;    // it was chosen for another group
+      if (field === limitField('by')) chosenBy = {by: field.value, group: typedIn(limitField('group'))};
       refreshForm(form);
     };
     form.onsubmit = async event => {
@@ -154,7 +158,8 @@ function connectForms() {
       // The form follows the group again, unless the user has typed on while the command was pending.
       if (done && form.id === 'limit' && curlOf(command) === curlOf(commandOf(form))) {
         lastBy.set(typedIn(limitField('group')), limitField('by').value);
-        for (const name of ['node_limit', 'by']) delete limitField(name).dataset.edited;
+        delete limitField('node_limit').dataset.edited;
+        chosenBy = undefined;
       }
     };
   }

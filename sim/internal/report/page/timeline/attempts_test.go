@@ -55,9 +55,10 @@ func TestValuesOfEachFilterAddUpToTheTotals(t *testing.T) {
 		r := runBuilder(t, fmt.Sprintf(`seed: %d
 cluster: {managers: 1, coordinators: 2, data: 1}
 groups: {shop: {node_limit: 1}, etl: {node_limit: 1, by: username}}
+rules: {all: {group: etl, indices: [logs]}}
 load:
   web: {group: shop, every: 250ms, takes: 300ms, for: 3s}
-  batch: {group: etl, users: 3, rate: 3/s, for: 3s, cancel_after: 1s}
+  batch: {index: logs, users: 3, rate: 3/s, for: 3s, cancel_after: 1s}
 steps:
   - {at: %dms, %s, for: 1s, allow_no_effect: true}
   - {at: 1500ms, search: one, group: shop, via: c1}`, rapid.Uint16().Draw(rt, "seed"), rapid.IntRange(600, 2500).Draw(rt, "at"), fault), "")
@@ -70,21 +71,21 @@ steps:
 				require.NotContains(rt, []string{c.Node, c.User, c.Group}, "", "no value of some filter selects this attempt")
 				require.Positive(rt, c.Layer)
 			}
-			if c.Group == map[string]string{"web": "shop", "batch": "etl"}[c.Series] {
+			if c.Group == map[string]string{"web": "shop", "steps": "shop"}[c.Series] {
 				sent[c.Series]++
 			}
 		}
 		require.Equal(rt, r.Loads["web"].Sent, sent["web"])
-		if batch := r.Loads["batch"]; batch.Served > 0 {
-			require.Equal(rt, batch.Sent, sent["batch"])
-		}
+		require.Equal(rt, 1, sent["steps"])
 	})
 }
 
 func TestGroupHasTheErrorsOfAnOutage(t *testing.T) {
 	r := runBuilder(t, `cluster: {coordinators: 1, data: 2}
+switches: {rule_store: state} # The node has its rule as soon as it has restarted.
 groups: {shop: {node_limit: 10}}
-load: {web: {group: shop, rate: 10/s, for: 15s}}
+rules: {all: {group: shop, indices: [logs]}}
+load: {web: {index: logs, rate: 10/s, for: 15s}}
 steps: [{at: 5s, crash: c1, for: 5s}]`, "")
 	run := timeline.OfRun(r, r.History.Events())
 	layers, counts := run.SortIntoBins(15).Layers, map[string]int{}
@@ -93,7 +94,8 @@ steps: [{at: 5s, crash: c1, for: 5s}]`, "")
 			counts[layers[c.Layer-1].Label]++
 		}
 	}
-	require.Equal(t, map[string]int{"served": 94, "errors": 45}, counts)
+	require.Greater(t, r.Searches.Failed, 30)
+	require.Equal(t, map[string]int{"served": r.Searches.Served, "errors": r.Searches.Failed}, counts)
 }
 
 func TestPanelHasNoLimitWhileTheFirstOneIsLate(t *testing.T) {

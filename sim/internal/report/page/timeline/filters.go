@@ -3,6 +3,8 @@ package timeline
 import (
 	"cmp"
 	"slices"
+
+	"github.com/wlmsim/wlmsim/sim/internal/searchname"
 )
 
 // These stand in a filter's list for the attempts that have no value of their own.
@@ -13,13 +15,20 @@ const (
 
 // completeFilterValues gives each attempt a user and a group, so that the values of a filter together have all
 // attempts. Otherwise a filter would hide failures, since only a coordinator reports a search's group, and a search
-// that is sent to a crashed node reaches none.
-func completeFilterValues(clients []*Client) {
+// that is sent to a crashed node reaches none. named is [result.Timeline].NamedGroups.
+func completeFilterValues(clients []*Client, named map[string]string) {
 	hasUsers := slices.ContainsFunc(clients, func(c *Client) bool { return c.User != "" })
 	bySeries := map[string][]*Client{}
 	for _, c := range clients {
 		if c.name != "" && hasUsers {
 			c.User = cmp.Or(c.User, noUser)
+		}
+		if c.Series != "" && c.Group == "" {
+			c.Group = named[c.Series]
+			if c.Series == stepSeries {
+				c.Group = named[searchname.Request(c.name)]
+			}
+			c.GroupIsInferred = true
 		}
 		if c.Series != "" {
 			bySeries[c.Series] = append(bySeries[c.Series], c)
@@ -32,7 +41,7 @@ func completeFilterValues(clients []*Client) {
 	}
 }
 
-// inferGroups sets the missing groups of a series' attempts, which are in the order in which they were sent. Such an
+// inferGroups sets the missing groups that rules would have chosen for a series' attempts, which are in the order in which they were sent. Such an
 // attempt counts for the group that its sender's attempts had before and after it. A sender is a step, or a user of a
 // load. If no attempt of a load's user has a group, the whole load must have had only one.
 func inferGroups(attempts []*Client, ofSteps bool) {
@@ -58,7 +67,7 @@ func inferGroups(attempts []*Client, ofSteps bool) {
 		before := ""
 		closeGap := func(after string) {
 			for _, c := range gap {
-				c.Group, c.GroupIsInferred = cmp.Or(before, after, fallback), true
+				c.Group = cmp.Or(before, after, fallback)
 				if before != "" && after != "" && before != after {
 					c.Group = unknownGroup
 				}

@@ -62,14 +62,14 @@ type panels struct {
 	// setting changes.
 	by map[uint64]cluster.Attribute
 	// firstState is the text for version 0 of the cluster state, such as "an empty state".
-	firstState string
-	hasGate    bool // See [wlm.GateListener].
+	firstState       string
+	firstLimitIsLate bool // See [wlm.GateListener].
 }
 
 func newPanels(r *result.Result, limits nodestate.RecordedLimits, uncounted *uncountedPermits, firstState string) *panels {
 	return &panels{
-		hasGate: r.NodeSwitches().Gate == wlm.GateListener,
-		nodes:   nodestate.New(limits), uncounted: uncounted, by: map[uint64]cluster.Attribute{}, firstState: firstState}
+		firstLimitIsLate: r.NodeSwitches().Gate == wlm.GateListener,
+		nodes:            nodestate.New(limits), uncounted: uncounted, by: map[uint64]cluster.Attribute{}, firstState: firstState}
 }
 
 // observe reads event i.
@@ -118,7 +118,7 @@ func (p *panels) group(process *nodestate.Process, name string, f focus) Group {
 	}
 
 	limit, known := p.nodes.Limit(process, name)
-	isLate := p.hasGate && process.FirstLimitIsUnseen && limit.NodeLimit+limit.SharedLimit > 0
+	isLate := p.firstLimitIsLate && process.FirstLimitIsUnseen && limit.NodeLimit+limit.SharedLimit > 0
 	if isLate {
 		limit = result.GroupLimit{Group: name}
 	}

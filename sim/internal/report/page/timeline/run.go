@@ -95,7 +95,7 @@ func ofRun(r *result.Result, events *history.List) *Run {
 	timeline := &Run{Clients: b.clients.all, Messages: b.messages()}
 	timeline.Rows = b.rows()
 	timeline.Buckets = b.addPanels(timeline.Rows)
-	completeFilterValues(timeline.Clients) // The rows must not have these values in their texts.
+	completeFilterValues(timeline.Clients, cmp.Or(r.Timeline, &result.Timeline{}).NamedGroups) // The rows must not have these values in their texts.
 	if events.Len() > 0 {
 		timeline.End = events.Event(events.Len() - 1).At
 	}
