@@ -37,7 +37,7 @@ func runOnce(source string) (name, edited string) {
 }
 
 // Go ships the blocking bugs of the GoKer benchmark, for the tests of its goroutine leak profile.
-// docs/mutants.md has the figures that this test logs.
+// docs/development/mutants.md has the figures that this test logs.
 func TestGoKer(t *testing.T) {
 	if !testenv.Soak() {
 		t.Skip("takes minutes: set WLMSIM_SOAK=1")

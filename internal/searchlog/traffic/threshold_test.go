@@ -54,7 +54,7 @@ func warnsOfThreshold(t *testing.T, durations []int) bool {
 	return found.PossibleThreshold != "" && slices.Contains(found.Warnings, found.PossibleThreshold)
 }
 
-// With WLMSIM_SOAK=1 and -v, this prints the error rates in docs/reference/imports.md.
+// With WLMSIM_SOAK=1 and -v, this prints the error rates in docs/reference/logs.md.
 func TestMostThresholdsAreFoundAndFewInvented(t *testing.T) {
 	testenv.Slow(t)
 	random := rand.New(rand.NewPCG(testenv.Seed(t), 0))
