@@ -14,7 +14,7 @@ import (
 )
 
 // release is the version number that wlmsim prints before its commit.
-const release = "0.21.0"
+const release = "0.22.0"
 
 // version returns the line that `wlmsim version` prints: the release, the commit, the Go version, and
 // whether this is the deterministic build.
