@@ -84,7 +84,8 @@ func tableOfSearches(r *result.Result, leading ...Column) (t *Table, cells func(
 	all := slices.Concat(rows...)
 	shown := columnsFor(rows...)
 	if !slices.Contains(shown.headings(), "max") {
-		shown = append(shown, latencyColumn(latencyNamed("max")))
+		// After the columns of waits, this one would seem to be the longest wait.
+		shown = slices.Insert(shown, slices.Index(shown.headings(), "p95")+1, latencyColumn(latencyNamed("max")))
 	}
 	for _, heading := range shown.headings() {
 		if heading == "%" {
