@@ -37,6 +37,7 @@ func TestInstalledBinary(t *testing.T) {
 	commands = append(commands, "wlmsim demo") // which make demo runs
 	// The README mentions the HTML report, whose files must be in the binary.
 	commands = append(commands, "wlmsim run scenarios/load/a-noisy-neighbour-stays-outside.yaml --out results")
+	commands = append(commands, "wlmsim run scenarios/3.11/searches-wait-in-a-queue.yaml")
 	tried := &commandLog{seen: map[string]bool{}}
 	for _, line := range commands {
 		if strings.HasPrefix(line, "wlmsim ") && !strings.Contains(line, "FILE") && tried.markSeen(line) {
