@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -16,9 +17,10 @@ import (
 
 // queuedNode is a throttle of profile 3.11, whose group "g" has a request queue.
 type queuedNode struct {
-	t     testing.TB
-	th    *wlm.Throttle
-	state *cluster.State // the published state
+	t         testing.TB
+	th        *wlm.Throttle
+	state     *cluster.State                // the published state, for the test's goroutine
+	published atomic.Pointer[cluster.State] // the same, for the throttle's timer
 }
 
 func newQueuedNode(t testing.TB, by cluster.Attribute, limit int64, size int) *queuedNode {
@@ -26,7 +28,8 @@ func newQueuedNode(t testing.TB, by cluster.Attribute, limit int64, size int) *q
 	g.Queue = &cluster.Queue{SizePerBucket: size}
 	switches := profileSwitches(t, wlm.Profile311)
 	n := &queuedNode{t: t, state: stateForProfile(t, switches, g)}
-	n.th = newThrottle(t, wlm.Config{Switches: switches, Published: func() *cluster.State { return n.state }}, n.state)
+	n.published.Store(n.state)
+	n.th = newThrottle(t, wlm.Config{Switches: switches, Published: n.published.Load}, n.state)
 	return n
 }
 
@@ -45,6 +48,7 @@ func (n *queuedNode) publish(limit int64) (notify func()) {
 	update := cluster.UpdateGroup{Name: "g", Throttling: cluster.ThrottlingPatch{NodeLimit: cluster.Give(limit)}}
 	n.state = apply(n.t, prev, n.th.Switches.DimensionKey.Update(update))
 	next := n.state
+	n.published.Store(next)
 	return func() { require.NoError(n.t, n.th.ClusterChanged(prev, next)) }
 }
 
