@@ -72,7 +72,11 @@ func TestFilterIsCalledImpossibleOnlyIfTheStepLacksItsField(t *testing.T) {
 	testenv.Slow(t)
 	const scenario = small + "switches: {acquire: rollback}\ngroups: {g: {node_limit: 1, shared_limit: 1}, m: {node_limit: 1, resiliency_mode: monitor}}"
 	for _, step := range probe.Steps() {
-		simtest.Run(t, simtest.Options{Scenario: scenario}, func(c *simtest.Cluster) {
+		options := simtest.Options{Scenario: scenario}
+		if step.NeedsQueue() {
+			options = simtest.Options{Profile: "3.11", Scenario: small + "groups: {g: {node_limit: 1, queue: 2}, m: {node_limit: 5}}"}
+		}
+		simtest.Run(t, options, func(c *simtest.Cluster) {
 			c.Hold("m1", step, probe.Filter{})
 			c.Hold("d1", step, probe.Filter{})
 			c.PutGroup("m1", simtest.Group{Name: "late", NodeLimit: 1})

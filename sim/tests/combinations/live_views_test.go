@@ -139,7 +139,7 @@ func (c *upProcess) checkProfile(t *testing.T, profile string) {
 
 func (c *upProcess) checkInjected429(t *testing.T, profile string) {
 	want := `"reason":"Node-level workload group throttle limit reached: 1 concurrent in-flight requests"`
-	if profile == wlm.Profile310 {
+	if profile == wlm.Profile310 || profile == wlm.Profile311 {
 		want = `"reason":"Request throttled: workload group [wlmsim] reached its per-node limit of 1 concurrent requests."`
 	}
 	node := c.Nodes[0].URL

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/cli/internal/fuzz"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -61,7 +62,7 @@ func kindsToPair(t *testing.T) (faults, requests map[string]bool) {
 	kindsOf := map[string]map[string]bool{}
 	for _, item := range scenario.Catalog() {
 		switch {
-		case item.Kind == scenario.NodeStep:
+		case item.Kind == scenario.NodeStep && !probe.Step(item.Name).NeedsQueue(): // The default profiles have no queue.
 			faults["delay "+item.Name] = true
 		case item.Kind == scenario.Requests, item.Name == "end": // It disconnects a client.
 			kindsOf[item.Name] = requests
