@@ -2,7 +2,6 @@ package wlm
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/wlmsim/wlmsim/cluster"
@@ -70,30 +69,40 @@ type GroupPermits struct {
 // this node's searches, and the shared permits that this node has granted. Groups with neither, and without a
 // waiting search, are left out.
 func (t *Throttle) Permits() []GroupPermits {
-	byGroup := map[string]GroupPermits{}
+	// Start from an empty slice, not nil, so that the web console gets [] and not null in its JSON.
+	sums := []GroupPermits{}
+	positions, last := map[string]int{}, 0
+	sumOf := func(group string) *GroupPermits {
+		// A run can count thousands of buckets at each change. Most belong to one group, so this saves their lookups.
+		if len(sums) > 0 && sums[last].Group == group {
+			return &sums[last]
+		}
+		var known bool
+		if last, known = positions[group]; !known {
+			last, positions[group] = len(sums), len(sums)
+			sums = append(sums, GroupPermits{Group: group})
+		}
+		return &sums[last]
+	}
 	t.permits.mu.Lock()
 	for key, b := range t.permits.buckets {
 		if b.held > 0 {
-			g := byGroup[key.group]
-			byGroup[key.group] = GroupPermits{Group: key.group, Buckets: g.Buckets + 1, Held: g.Held + b.held}
+			g := sumOf(key.group)
+			g.Buckets++
+			g.Held += b.held
 		}
 	}
 	for key, n := range t.permits.queues.lengthsLocked() {
-		g := byGroup[key.group]
-		g.Group = key.group
-		g.Waiting += n
-		byGroup[key.group] = g
+		sumOf(key.group).Waiting += n
 	}
 	t.permits.mu.Unlock()
-	for _, r := range t.Granted() {
-		id := parseBucketKey(r.Bucket).group
-		g := byGroup[id]
-		g.Group = id
-		g.Shared++
-		byGroup[id] = g
+	t.owned.mu.Lock()
+	for name, grants := range t.owned.buckets {
+		if len(grants) > 0 {
+			sumOf(parseBucketKey(name).group).Shared += len(grants)
+		}
 	}
-	// Start from an empty slice, not nil, so that the web console gets [] and not null in its JSON.
-	sums := slices.AppendSeq([]GroupPermits{}, maps.Values(byGroup))
+	t.owned.mu.Unlock()
 	slices.SortFunc(sums, func(a, b GroupPermits) int { return cmp.Compare(a.Group, b.Group) })
 	return sums
 }
