@@ -122,6 +122,12 @@ func drainingGaugeOf(value ast.Node) string {
 	return ""
 }
 
+// readsDrainingGauge reports whether a value depends on one of the [drainingGauges]. As a bound, it may then be 0 at the
+// end of a run, and so test for a leak.
+func readsDrainingGauge(value ast.Node) bool {
+	return ast.Find(value, func(n ast.Node) bool { return drainingGaugeOf(n) != "" }) != nil
+}
+
 // EmptyAtEnd says why the expression checks nothing at the end of a run, or returns "". That is so if it has a bound
 // on a gauge that is then 0, as in "permits.d1.g.held <= 5". A test for 0 does check something: a leak.
 func (p *Program) EmptyAtEnd() string {

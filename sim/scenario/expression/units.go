@@ -234,7 +234,11 @@ func (in *inspector) checkUnits(value ast.Node, operator string, bound ast.Node)
 	if v.unit == statusUnit && b.constant && testsEquality {
 		in.statuses = append(in.statuses, int(b.value))
 	}
-	if gauge := drainingGaugeOf(value); gauge != "" && b.constant {
+	gauge := drainingGaugeOf(value)
+	if gauge != "" && !b.constant && (operator == "<" || operator == "<=") && !readsDrainingGauge(bound) {
+		in.boundedGauge = gauge
+	}
+	if gauge != "" && b.constant {
 		separatesZeroFromOne := b.value == 1 && (operator == "<" || operator == ">=")
 		testsForZero := b.value == 0 || separatesZeroFromOne
 		// A shared permit whose release was lost is still counted at the end, and a file may expect that.
