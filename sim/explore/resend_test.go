@@ -19,17 +19,19 @@ explore:
   actors:
     operator: [%s]
     failure: [%s]
-  observe: {change: change.status}
+  observe: {change: change.status, timed_out: change.took >= 30s}
 `
 
 const update = "{put_group: bi, node_limit: 2, via: m3, id: change}"
 
+// A change that is sent again can still find no leader within its 30 s. Two election steps can use up 20 s of those
+// before the crash, and the election that follows sometimes takes over 10 s.
 func TestExploredChangeIsSentAgainOnlyAsInARun(t *testing.T) {
 	for _, row := range []struct{ name, detection, change, fault, expect string }{
-		{"update", "", update, "{crash: m1}", "change == 200"},
-		{"deletion", "", "{delete_group: bi, via: m3, id: change}", "{crash: m1}", "'change in [200, 404]'"},
-		{"fast", ", failure_detection: fast", update, "{crash: m1}", "{sometimes: change == 503}"},
-		{"creation", "", "{put_group: new, via: m3, id: change}", "{crash: m1}", "{sometimes: change == 503}"},
+		{"update", "", update, "{crash: m1}", "change == 200 or timed_out"},
+		{"deletion", "", "{delete_group: bi, via: m3, id: change}", "{crash: m1}", "'change in [200, 404] or timed_out'"},
+		{"fast", ", failure_detection: fast", update, "{crash: m1}", "{sometimes: change == 503 and not timed_out}"},
+		{"creation", "", "{put_group: new, via: m3, id: change}", "{crash: m1}", "{sometimes: change == 503 and not timed_out}"},
 		{"living leader", "", update, "{link: [m1, rest], loss: 1}", "{sometimes: change == 503}"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
