@@ -52,7 +52,7 @@ test('a group can be added after the demonstrations', async () => {
   await page.fill('#limit [name=group]', 'later');
   await page.fill('#limit [name=node_limit]', '1');
   await page.getByRole('button', { name: 'Set limit' }).click();
-  await shows('#limit output', 'done');
+  await shows('#limit output', '✓ created group "later" with node_limit 1');
 });
 
 // The recent searches can include the five 429s of the burst before.
