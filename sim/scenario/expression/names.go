@@ -30,6 +30,9 @@ type Names struct {
 	answer any
 	// ownID is the id of the request in whose step the expression is written, if any.
 	ownID string
+	// responses caches the expectations about responses, by [responseKey]. All symbol tables of [Names.ForResponse]
+	// share it, since most steps of a file expect one of a few statuses.
+	responses *sync.Map
 
 	// faults lists the ids of the injected faults, which load.NAME.during(ID) accepts.
 	faults []string
@@ -41,6 +44,12 @@ type Names struct {
 	// observedErrors lists each request ID for which an expression of explore.observe reads ID.error; see
 	// [guards.addField]. It is filled only for the expressions of explore.observe.
 	observedErrors []string
+}
+
+type responseKey struct {
+	answer   reflect.Type
+	text     string
+	wantBool bool
 }
 
 // responseVar is the hidden variable that holds the response for an expectation in a request's own
@@ -61,7 +70,7 @@ type Observed struct{ Name, Text string }
 
 // NewNames returns the symbol table of a file.
 func NewNames(d Declared) *Names {
-	n := &Names{vars: d.Vars, nodes: d.Nodes, groups: d.Groups, faults: d.Faults, times: d.Times}
+	n := &Names{vars: d.Vars, nodes: d.Nodes, groups: d.Groups, faults: d.Faults, times: d.Times, responses: &sync.Map{}}
 	if n.vars == nil {
 		n.vars = map[string]any{}
 	}
@@ -99,11 +108,12 @@ var errorField = regexp.MustCompile(`([\w-]+)\.error\b`)
 // variables are the fields of the response, such as status and took.
 func (n *Names) ForResponse(id string, unanswered any) *Names {
 	return &Names{
-		vars:   fieldsOfAnswer(unanswered),
-		nodes:  n.nodes,
-		groups: n.groups,
-		answer: unanswered,
-		ownID:  id,
+		vars:      fieldsOfAnswer(unanswered),
+		nodes:     n.nodes,
+		groups:    n.groups,
+		answer:    unanswered,
+		ownID:     id,
+		responses: n.responses,
 	}
 }
 
@@ -168,7 +178,19 @@ func (n *Names) Compile(text string, wantBool bool) (*Program, int, error) {
 	if col, err := n.checkComments(text); err != nil {
 		return nil, col, err
 	}
-	return n.compileText(text, wantBool)
+	if n.responses == nil || n.answer == nil {
+		return n.compileText(text, wantBool)
+	}
+
+	key := responseKey{reflect.TypeOf(n.answer), text, wantBool}
+	if p, known := n.responses.Load(key); known {
+		return p.(*Program), 0, nil
+	}
+	p, col, err := n.compileText(text, wantBool)
+	if err == nil { // Only an error can mention the request's id.
+		n.responses.Store(key, p)
+	}
+	return p, col, err
 }
 
 // compileText is [Names.Compile] for a text whose length and comments have been checked.
