@@ -147,11 +147,11 @@ func (w *world) everyMember() []*member {
 
 // observeByCluster passes an event to the invariant checks of the cluster that its node belongs to.
 // An event without a node goes to the checks of all clusters.
-func (w *world) observeByCluster(e history.Event) {
-	w.clusterOf(e.Node).checks.Observe(e)
+func (w *world) observeByCluster(e *history.Event) {
+	w.clusterOf(e.Node).checks.Observe(*e)
 	if e.Node == "" {
 		for _, r := range w.remotes {
-			r.checks.Observe(e)
+			r.checks.Observe(*e)
 		}
 	}
 }
