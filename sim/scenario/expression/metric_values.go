@@ -33,9 +33,11 @@ type QueueStats struct {
 // StatsOf converts a workload group's counters to the type that expressions read.
 func StatsOf(s *wlm.GroupStats) Stats {
 	var stats Stats
-	groupstats.Add(&stats, s)
+	addGroupStats(&stats, s)
 	return stats
 }
+
+var addGroupStats = groupstats.Adder[Stats, wlm.GroupStats]()
 
 // Outcomes counts the searches of a coordinator by how they ended.
 type Outcomes struct {
