@@ -24,6 +24,12 @@ type Absent struct{ Reason string }
 // Error returns the reason.
 func (a Absent) Error() string { return a.Reason }
 
+// NoNode is the error for the values of a node that is down, or that has not joined yet.
+type NoNode struct{ Reason string }
+
+// Error returns the reason.
+func (n NoNode) Error() string { return n.Reason }
+
 // withOptionalFields is implemented by results whose fields are not always meaningful. For example, a search that
 // got a 429 has no shard counts.
 type withOptionalFields interface {
@@ -91,6 +97,7 @@ func (l LoadAnswer) whyAbsent(field string) string {
 	// [guards.addLatency] reports reading a percentile of a nil latency.
 	case field == "latency":
 	case periodMethods[strings.ToLower(field)] != "":
+	case l.CountsFromZero && slices.Contains(totals, field):
 	case l.Sent == 0:
 		return "has sent no searches"
 	case l.Served+l.Refused+l.GaveUp+l.Failed == 0 && (field == "latency_all" || isShare(field)):

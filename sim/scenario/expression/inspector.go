@@ -38,12 +38,13 @@ type inspection struct {
 	// metrics lists the node metrics that the expression reads, such as stats.g.total_throttled. A
 	// metric is left out if its node or group name is computed at run time.
 	metrics []Metric
+	// numMetrics also counts those that metrics leaves out.
+	numMetrics int
 	// statuses lists the HTTP statuses that the expression tests for, such as 429 in "a == 429".
 	statuses []int
 	// noResponse is true if the expression compares a status with 0, which means "no response".
 	noResponse   bool
 	boundedGauge string // See [Program.EmptyAtEnd].
-	canFall      bool   // See [Program.CanFall].
 	readsHistory bool   // See [Sources].
 	// unit is what the whole expression measures, such as a count or a duration.
 	unit unit
@@ -108,6 +109,7 @@ func (in *inspector) Visit(node *ast.Node) {
 		}
 	case *ast.MemberNode:
 		in.field(n)
+		in.noteHistory(n)
 	case *ast.SequenceNode:
 		in.report(true, `only the part after the last ";" would be checked: write "and"`)
 	case *ast.BinaryNode:
@@ -119,7 +121,6 @@ func (in *inspector) Visit(node *ast.Node) {
 			in.comparison(n)
 		}
 	}
-	in.noteChanges(*node)
 	in.operands[*node] = in.operandOf(*node)
 	// The root is visited last, so this ends up as the unit of the whole expression.
 	in.unit = in.operands[*node].unit
@@ -158,6 +159,7 @@ func (in *inspector) field(n *ast.MemberNode) {
 		in.fields[field] = true
 	}
 	if call, ok := owner.(*ast.CallNode); ok && in.rewritten[call] && field != groupstats.Queue {
+		in.numMetrics++
 		metric := Metric{Word: metricRootOf(call.Callee), Field: field}
 		for _, argument := range call.Arguments {
 			name, literal := argument.(*ast.StringNode)

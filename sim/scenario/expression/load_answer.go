@@ -50,6 +50,9 @@ type LoadAnswer struct {
 	// Wait summarizes the waits of those attempts. It is zero if there are none.
 	Wait Latency `expr:"wait"`
 
+	// CountsFromZero makes the counts of a load that has sent nothing 0, instead of missing.
+	CountsFromZero bool `expr:"-"`
+
 	// selection lets the methods From, Until and During recompute these counts for a shorter
 	// period. It is nil unless this value was created to evaluate an expression.
 	selection *selection `expr:"-"`
