@@ -44,8 +44,8 @@ type inspection struct {
 	statuses []int
 	// noResponse is true if the expression compares a status with 0, which means "no response".
 	noResponse   bool
-	boundedGauge string // See [Program.EmptyAtEnd].
-	readsHistory bool   // See [Sources].
+	gauges       []string // These are the [gauges] that the expression names.
+	readsHistory bool     // See [Sources].
 	// unit is what the whole expression measures, such as a count or a duration.
 	unit unit
 }
@@ -109,7 +109,7 @@ func (in *inspector) Visit(node *ast.Node) {
 		}
 	case *ast.MemberNode:
 		in.field(n)
-		in.noteHistory(n)
+		in.noteChanges(n)
 	case *ast.SequenceNode:
 		in.report(true, `only the part after the last ";" would be checked: write "and"`)
 	case *ast.BinaryNode:

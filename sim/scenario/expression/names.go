@@ -41,6 +41,9 @@ type Names struct {
 	// observed maps each name in explore.observe to the unit of its value, such as a count. It is
 	// filled only by [Names.ForOutcome].
 	observed map[string]unit
+	// definitions has the texts of those values, which compile against explored.
+	definitions map[string]string
+	explored    *Names
 	// observedErrors lists each request ID for which an expression of explore.observe reads ID.error; see
 	// [guards.addField]. It is filled only for the expressions of explore.observe.
 	observedErrors []string
@@ -82,10 +85,11 @@ func NewNames(d Declared) *Names {
 // compile against n.
 func (n *Names) ForOutcome(observed []Observed) *Names {
 	outcome := &Names{vars: map[string]any{}, nodes: n.nodes, groups: n.groups, observed: map[string]unit{}}
+	outcome.definitions, outcome.explored = map[string]string{}, n
 	for _, o := range observed {
 		if p, _, err := n.Compile(o.Text, false); err == nil {
 			outcome.vars[o.Name] = reflect.Zero(p.resultType).Interface()
-			outcome.observed[o.Name] = p.inspection.unit
+			outcome.observed[o.Name], outcome.definitions[o.Name] = p.inspection.unit, o.Text
 		}
 	}
 	return outcome

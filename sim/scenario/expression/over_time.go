@@ -13,8 +13,6 @@ import (
 // needs to know about an expression for that. Whatever it does not recognize is watched.
 
 var (
-	// drainingGauges are the fields that return to 0 when the searches have ended.
-	drainingGauges = []string{"held", "buckets", "shared", "in_flight", "current"}
 	// summaries are the fields of a load that have a [Latency].
 	summaries = []string{"latency", "latency_all", "wait"}
 	// totals are the fields that are never negative, and that fall only if a node's counters are reset.
@@ -188,42 +186,16 @@ func (p *Program) ReadsCounterOf(node, group string) bool {
 	return unnamed > 0 || slices.ContainsFunc(p.inspection.metrics, isReset)
 }
 
-// noteHistory records whether a syntax node reads a load's history.
-func (in *inspector) noteHistory(n *ast.MemberNode) {
+// noteChanges records whether a field is one of the [gauges], and whether it reads a load's history.
+func (in *inspector) noteChanges(n *ast.MemberNode) {
 	if root, ok := n.Node.(*ast.IdentifierNode); ok && root.Value == "load" {
 		return // This is a load's name, which may also be that of a field.
 	}
 	field := fieldName(n)
+	if slices.Contains(gauges, field) {
+		in.gauges = append(in.gauges, field)
+	}
 	in.readsHistory = in.readsHistory || slices.Contains(summaries, field) || lazyPeriodMethods[field] != nil
-}
-
-// drainingGaugeOf returns the name of one of the [drainingGauges] if value is such a field, or a sum of them.
-// Otherwise it returns "".
-func drainingGaugeOf(value ast.Node) string {
-	if sum, ok := value.(*ast.BinaryNode); ok && sum.Operator == "+" && drainingGaugeOf(sum.Left) != "" {
-		return drainingGaugeOf(sum.Right)
-	}
-	if field := fieldName(value); slices.Contains(drainingGauges, field) {
-		return field
-	}
-	return ""
-}
-
-// readsDrainingGauge reports whether a value depends on one of the [drainingGauges]. As a bound, it may then be 0 at the
-// end of a run, and so test for a leak.
-func readsDrainingGauge(value ast.Node) bool {
-	return ast.Find(value, func(n ast.Node) bool { return drainingGaugeOf(n) != "" }) != nil
-}
-
-// EmptyAtEnd says why the expression checks nothing at the end of a run, or returns "". That is so if it has a bound
-// on a gauge that is then 0, as in "permits.d1.g.held <= 5". A test for 0 does check something: a leak.
-func (p *Program) EmptyAtEnd() string {
-	gauge := p.inspection.boundedGauge
-	if gauge == "" {
-		return ""
-	}
-	return "the bound on " + gauge + " checks nothing, because " + gauge +
-		" is 0 at the end of a run: to check every moment, write its opposite after never:"
 }
 
 // Alternatives splits a boolean expression at its outermost "or" operators. It is true if any of the parts is.

@@ -234,19 +234,6 @@ func (in *inspector) checkUnits(value ast.Node, operator string, bound ast.Node)
 	if v.unit == statusUnit && b.constant && testsEquality {
 		in.statuses = append(in.statuses, int(b.value))
 	}
-	gauge := drainingGaugeOf(value)
-	if gauge != "" && !b.constant && (operator == "<" || operator == "<=") && !readsDrainingGauge(bound) {
-		in.boundedGauge = gauge
-	}
-	if gauge != "" && b.constant {
-		separatesZeroFromOne := b.value == 1 && (operator == "<" || operator == ">=")
-		testsForZero := b.value == 0 || separatesZeroFromOne
-		// A shared permit whose release was lost is still counted at the end, and a file may expect that.
-		countsLeaks := gauge == "shared" && operator != "<" && operator != "<="
-		if !testsForZero && !countsLeaks {
-			in.boundedGauge = gauge
-		}
-	}
 
 	name, isText := bound.(*ast.StringNode)
 	isName := isText && name.Value != ""
