@@ -45,9 +45,9 @@ load: {app: {group: g, for: 30m, rate: 6/s, takes: 100ms}}
 `)
 	s := r.Loads["app"]
 	require.InEpsilon(t, utilization, s.Share(s.Queued), 0.05)
-	require.InEpsilon(t, utilization*serviceMS/(2*(1-utilization)), s.Wait.Mean*s.Share(s.Queued), 0.12)
+	require.InEpsilon(t, utilization*serviceMS/(2*(1-utilization)), s.Wait.Mean, 0.12)
 	require.EqualValues(t, s.Queued, r.Groups["g"].Queue.Completions)
-	require.InEpsilon(t, s.Wait.Mean*float64(s.Queued), r.Groups["g"].Queue.WaitMillis, 0.001)
+	require.InEpsilon(t, s.Wait.Mean*float64(s.Served), r.Groups["g"].Queue.WaitMillis, 0.001)
 }
 
 func TestRowsSayHowAWaitEnded(t *testing.T) {
@@ -84,8 +84,8 @@ steps:
   - {at: 20s, search: items, searches: 2, group: g, takes: 1s, expect: "999ms < items[0].waited + items[1].waited < 1001ms"}
 expect:
   - load.early.queued == 5 and load.early.throttled == 1
-  - 2.99s < load.early.wait.median < 3.01s and 4.99s < load.early.wait.max < 5.01s
-  - load.early.from(2s).sent == 0 and 2.99s < load.early.until(2s).wait.mean < 3.01s
+  - 1.99s < load.early.wait.median < 2.01s and 4.99s < load.early.wait.max < 5.01s
+  - load.early.from(2s).sent == 0 and 2.49s < load.early.until(2s).wait.mean < 2.51s
   - load.multi.queued == 2
   - 18990 < stats.g.queue.wait_time_in_millis < 19010
   - state.m1.groups.g.queue == 5
@@ -220,4 +220,19 @@ func TestNoteOnImpatienceUsesTheShorterTimeout(t *testing.T) {
 cluster: {nodes: 1, latency: 0s}
 load: {app: {group: g, rate: 20/s, for: 5s, takes: 300ms, cancel_after: 1s, retry: {attempts: 2, timeout: 30s}}}`)
 	require.Contains(t, fmt.Sprint(r.Notes), "leave after 1s")
+}
+
+func TestWaitsCoverAllAdmittedAttemptsSoFar(t *testing.T) {
+	requirePassed(t, `
+profile: "3.11"
+cluster: {nodes: 1, latency: 0s, indices: {logs: {shards: 1}}}
+groups: {g: {node_limit: 1, queue: 1}}
+load: {app: {group: g, every: 1s, for: 40s, takes: 10ms}}
+steps:
+  - {at: 4500ms, search: long, group: g, takes: 3s}
+  - {at: 7s, expect: [load.app.wait.max > 1.9s, load.app.from(5s).wait.max > 1.9s, load.app.until(5s).wait.max == 0s]}
+expect:
+  - load.app.queued == 1 and load.app.throttled == 2
+  - load.app.wait.p95 == 0s and 2.4s < load.app.wait.max < 2.6s
+`)
 }
