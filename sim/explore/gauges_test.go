@@ -22,11 +22,21 @@ explore:
     peak: permits.m1.g.peak
 expect:
   - `
-	for expectation, want := range map[string]check.Verdict{
-		"never: held > 1": check.Inconclusive, "held <= 1": check.Inconclusive, "never: over": check.Inconclusive,
-		"never: 3 - free > 1": check.Passed, "never: held > 0": check.Passed, "free == 2": check.Passed,
-		"peak <= 2 and held == 0": check.Passed,
+	for _, row := range []struct {
+		expectation string
+		want        check.Verdict
+	}{
+		{"never: held > 1", check.Inconclusive},
+		{"held <= 1", check.Inconclusive},
+		{"sometimes: held <= 1", check.Inconclusive},
+		{"never: over", check.Inconclusive},
+		{"never: 3 - free > 1", check.Passed},
+		{"never: held > 0", check.Passed},
+		{"free == 2", check.Passed},
+		{"peak <= 2 and held == 0", check.Passed},
 	} {
-		require.Equal(t, want, run(t, parse(t, file+expectation), explore.Options{Schedules: 5}).Verdict, expectation)
+		t.Run(row.expectation, func(t *testing.T) {
+			require.Equal(t, row.want, run(t, parse(t, file+row.expectation), explore.Options{Schedules: 5}).Verdict)
+		})
 	}
 }

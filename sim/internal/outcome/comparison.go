@@ -1,8 +1,10 @@
 package outcome
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/result"
 )
@@ -67,15 +69,24 @@ func Compared(formatTime func(ms float64) string) (rows []Row) {
 // These are the names of the [WaitRows] that a table of searches has too.
 const (
 	Queued  = "queued"
-	P95Wait = "p95_wait"
+	P95Wait = "p95" + waitSuffix
+
+	waitSuffix = "_wait"
 )
 
-// WaitRows returns the rows about the attempts that have waited in a request queue.
+// IsWaitTime reports whether the row is a statistic of [result.Searches.Wait].
+func (row Row) IsWaitTime() bool { return strings.HasSuffix(row.Name, waitSuffix) }
+
+// WaitRows returns the rows about waits in a request queue: the row [Queued], and then the statistics.
 func WaitRows(formatTime func(ms float64) string) []Row {
 	rows := []Row{{Queued, "queued", func(runs ...result.Searches) string { return strconv.Itoa(result.Together(runs).Queued) }}}
 	for _, l := range Latencies() {
-		rows = append(rows, Row{l.Name + "_wait", l.Name + " wait", func(runs ...result.Searches) string {
-			return l.rangeOf(runs, func(s *result.Searches) *result.LatencyMS { return s.Wait }, formatTime)
+		rows = append(rows, Row{l.Name + waitSuffix, l.Name + " wait", func(runs ...result.Searches) string {
+			if !slices.ContainsFunc(runs, func(s result.Searches) bool { return s.Wait != nil }) {
+				return Absent
+			}
+			waitsOrZeros := func(s *result.Searches) *result.LatencyMS { return cmp.Or(s.Wait, &result.LatencyMS{}) }
+			return l.rangeOf(runs, waitsOrZeros, formatTime)
 		}})
 	}
 	return rows

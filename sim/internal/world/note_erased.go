@@ -8,8 +8,6 @@ import (
 	"github.com/wlmsim/wlmsim/coordinator"
 )
 
-const erasedNote = "a search was served from a shard whose last copy had been on a lost disk; in OpenSearch that shard stays missing, so the search gets partial results or 503, whereas wlmsim gives a node its shards back"
-
 // erasedShards has the shards of a cluster that OpenSearch would have lost for good, because all their copies were on
 // lost disks at once. It is safe for concurrent use.
 type erasedShards struct {
@@ -61,7 +59,7 @@ func (m *member) recordErasedShards(state *cluster.State) {
 	}
 }
 
-// noteErasedShards adds a note if a search was served from one of the cluster's [erasedShards].
+// noteErasedShards tells the observer if a search was served from one of the cluster's [erasedShards].
 func (inc *incarnation) noteErasedShards(r *coordinator.Request, response *coordinator.Response) {
 	// A scroll or a point in time names no index, and has lost its contexts on a restarted node anyway.
 	erased := &inc.m.cluster.erased
@@ -76,7 +74,7 @@ func (inc *incarnation) noteErasedShards(r *coordinator.Request, response *coord
 		for _, shard := range erased.of(index) {
 			hasFailed := func(f coordinator.ShardFailure) bool { return f.Index == index.Name && f.Shard == shard }
 			if slices.Contains(searched, shard) && !slices.ContainsFunc(response.Shards.Failures, hasFailed) {
-				inc.m.w.observer.NoteDifference(erasedNote)
+				inc.m.w.observer.ServedLostShard()
 			}
 		}
 	}

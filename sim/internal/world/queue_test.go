@@ -236,3 +236,41 @@ expect:
   - load.app.wait.p95 == 0s and 2.4s < load.app.wait.max < 2.6s
 `)
 }
+
+func TestStepReadsWaitsThatAreOver(t *testing.T) {
+	requirePassed(t, `
+profile: "3.11"
+cluster: {nodes: 1, latency: 0s, indices: {logs: {shards: 1}}}
+groups: {g: {node_limit: 1, queue: 5}}
+load: {app: {group: g, burst: 4, takes: 1s}}
+steps: [{at: 10s, expect: [2.99s < load.app.wait.max < 3.01s, 1.49s < load.app.wait.mean < 1.51s]}]
+`)
+}
+
+// Of the load's 40 attempts, 30 come before the group has a limit. The last ten wait for 0s to 9s.
+func TestWaitsCoverAttemptsThatNoLimitHasMet(t *testing.T) {
+	r := requirePassed(t, `
+profile: "3.11"
+cluster: {nodes: 1, latency: 0s, indices: {logs: {shards: 1}}}
+groups: {g: {}}
+load: {app: {group: g, burst: 10, every: 2s, for: 8s, takes: 1s}}
+steps:
+  - {at: 5500ms, put_group: g, node_limit: 1, queue: 20}
+  - {at: 6500ms, expect: [load.app.wait.median == 0s, 499ms < load.app.wait.max < 501ms]}
+expect:
+  - load.app.wait.median == 0s and 1.12s < load.app.wait.mean < 1.13s
+  - 4.49s < load.app.from(6s).wait.mean < 4.51s
+`)
+	require.Equal(t, 40, r.Loads["app"].WaitAttempts)
+}
+
+func TestNoteOnImpatienceCoversAShortOverload(t *testing.T) {
+	r := run(t, `
+profile: "3.11"
+cluster: {nodes: 1, latency: 0s, indices: {logs: {shards: 1}}}
+groups: {g: {node_limit: 1, queue: 20}}
+load: {app: {group: g, every: 1s, for: 200s, takes: 10ms, cancel_after: 2s}}
+steps: [{at: 4500ms, search: long, group: g, takes: 5s}]`)
+	require.Zero(t, r.Loads["app"].Wait.P95)
+	require.Contains(t, fmt.Sprint(r.Notes), "leave after 2s")
+}

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math"
 	"reflect"
+	"sync"
 
 	"github.com/wlmsim/wlmsim/cluster"
 )
@@ -98,27 +99,32 @@ func VarsMaker(programs []*Program, loads []string) func(Env) map[string]any {
 	}
 }
 
-// Cached returns an Env that asks each node only once for the counters and permits of a group. Use it to evaluate an
-// expression several times, since a request to a live node is slow, and its counters move. The result is not safe for
-// concurrent use.
+// Cached returns an Env that asks each node only once for each of its values. Use it to evaluate an expression several
+// times, since a request to a live node is slow, and its counters move.
 func (e Env) Cached() Env {
 	e.Stats, e.Outcomes, e.Permits = once(e.Stats), once(e.Outcomes), once(e.Permits)
+	if e.Group != nil {
+		e.Group = once(e.Group)
+	}
+	readState := e.State
+	stateOnce := once(func(node, _ string) (NodeState, error) { return readState(node) })
+	e.State = func(node string) (NodeState, error) { return stateOnce(node, "") }
 	return e
 }
 
-// once returns a function that calls read only once for each node and group.
+// once returns a function that remembers the result of read for each node and group. It is safe for concurrent use.
 func once[T any](read func(node, group string) (T, error)) func(node, group string) (T, error) {
 	type result struct {
 		value T
 		err   error
 	}
-	results := map[[2]string]result{}
+	var results sync.Map
 	return func(node, group string) (T, error) {
-		r, known := results[[2]string{node, group}]
+		r, known := results.Load([2]string{node, group})
 		if !known {
-			r.value, r.err = read(node, group)
-			results[[2]string{node, group}] = r
+			value, err := read(node, group)
+			r, _ = results.LoadOrStore([2]string{node, group}, result{value, err})
 		}
-		return r.value, r.err
+		return r.(result).value, r.(result).err
 	}
 }

@@ -38,7 +38,7 @@ type inspection struct {
 	// metrics lists the node metrics that the expression reads, such as stats.g.total_throttled. A
 	// metric is left out if its node or group name is computed at run time.
 	metrics []Metric
-	// numMetrics also counts those that metrics leaves out.
+	// numMetrics counts the reads of such metrics, including those that metrics leaves out.
 	numMetrics int
 	// statuses lists the HTTP statuses that the expression tests for, such as 429 in "a == 429".
 	statuses []int

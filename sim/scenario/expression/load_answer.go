@@ -47,8 +47,8 @@ type LoadAnswer struct {
 
 	// Queued counts the finished attempts that have waited in a request queue, however their waits ended.
 	Queued int `expr:"queued"`
-	// Wait summarizes the waits so far of the attempts that a group with a request queue has not rejected. One that
-	// got its permit at once has waited for 0s.
+	// Wait summarizes the waits so far of all attempts that a coordinator has admitted or queued. An attempt that was
+	// admitted at once has waited for 0s.
 	Wait Latency `expr:"wait"`
 
 	// CountsFromZero makes the counts of a load that has sent nothing 0, instead of missing.

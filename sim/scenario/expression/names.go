@@ -41,7 +41,7 @@ type Names struct {
 	// observed maps each name in explore.observe to the unit of its value, such as a count. It is
 	// filled only by [Names.ForOutcome].
 	observed map[string]unit
-	// definitions has the texts of those values, which compile against explored.
+	// definitions has the texts of those values, and explored is the symbol table against which they compile.
 	definitions map[string]string
 	explored    *Names
 	// observedErrors lists each request ID for which an expression of explore.observe reads ID.error; see

@@ -30,7 +30,7 @@ type Runner struct {
 	// runs in real time.
 	Slots   chan struct{}
 	OnStart func() // called when the load begins; may be nil
-	// OnChange, if not nil, is called when a request has reached its node, and just before and after Tally counts its end.
+	// OnChange, if not nil, is called just before and after the runner counts a request's start or end in Tally.
 	OnChange func()
 	// OnEnd is called with each request that has ended, possibly from several goroutines. It may be nil.
 	OnEnd func(*Request)
@@ -170,6 +170,17 @@ func (r *Runner) CountSent(before time.Duration) {
 	}
 }
 
+// NextSend returns the time of the earliest send that [Runner.CountSent] has yet to count. ok is false if no request
+// has been prepared.
+func (r *Runner) NextSend() (at time.Duration, ok bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.due) == 0 {
+		return 0, false
+	}
+	return r.due[0].At, true
+}
+
 // runOpen sends the searches of an open load. It hands each request to a worker goroutine when the request reaches
 // its node. If no worker is idle, it starts another one, so that no search delays another.
 func (l *round) runOpen() {
@@ -265,6 +276,7 @@ func (l *round) runClosed() {
 
 // complete makes all attempts of a request whose first attempt has just reached its node, and counts how it ended.
 func (l *round) complete(r *Request) {
+	l.changed()
 	l.CountSent(r.sent + 1)
 	l.changed()
 	sender := l.senderOf(&r.Planned)
@@ -280,7 +292,7 @@ func (l *round) complete(r *Request) {
 			break
 		}
 	}
-	l.changed() // The tally counts sent searches late, so the number in flight may have peaked since the last call.
+	l.changed()
 	index := r.logIndex
 	for s := range r.Searches {
 		l.Tally.CountEnd(s)

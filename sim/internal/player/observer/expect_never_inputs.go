@@ -4,164 +4,206 @@ import (
 	"errors"
 	"slices"
 	"sync"
-	"time"
+	"sync/atomic"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/sim/internal/player/load"
 	"github.com/wlmsim/wlmsim/sim/scenario/expression"
 )
 
-// inputs gives a watched condition its values, and remembers them. That saves the evaluations at which none of them
-// has changed. It is safe for concurrent use once the run has started.
+// inputs gives a watched condition its values, and remembers them. An evaluation costs far more than a comparison of
+// those values, and most steps of a node change none of them. It is safe for concurrent use once the run has started.
 type inputs struct {
-	nodes          expression.Env // It has no functions if the condition reads no node.
-	names          Names
-	countsFromZero bool // See [expression.LoadAnswer.CountsFromZero].
+	run            Run
+	nodes          expression.Env // nodes has no functions if the condition reads no node.
+	responses      []string       // the IDs of the steps that the condition reads
+	countsFromZero bool           // See [expression.LoadAnswer.CountsFromZero].
 
-	mu       sync.Mutex
-	loads    []loadInput
-	metrics  []*metricInput // These are the metrics that an evaluation has read so far.
-	lastNode string         // This is the node that [inputs.hasNodeChanged] has read last.
-	// concerns says for each group ID so far whether that group's searches can change one of the metrics.
-	concerns map[string]bool
+	// latest has the responses and the nodes' values of the latest evaluation, if [inputs.atSend] needs them.
+	latest      atomic.Pointer[expression.Env]
+	keepsLatest bool
+
+	mu      sync.Mutex
+	loads   []loadInput
+	metrics []*metricInput // metrics has those that an evaluation has read so far. It only grows.
 }
 
+// loadInput is a load that the condition reads.
 type loadInput struct {
-	*Load
-	name string
-	seen expression.LoadAnswer
+	name  string
+	tally *load.Tally
+	seen  expression.LoadAnswer // the counts at the latest evaluation
 }
 
-// metricInput is a group's stats, outcomes or permits on a node. For a sum over all nodes, node is "".
+// metricKinds is a set of the metrics stats, outcomes and permits.
+type metricKinds uint8
+
+const (
+	statsMetric metricKinds = 1 << iota
+	outcomesMetric
+	permitsMetric
+
+	// counterMetrics can change when a node counts a search, and throttleMetrics when a permit or a waiter moves.
+	counterMetrics  = statsMetric | outcomesMetric
+	throttleMetrics = statsMetric | permitsMetric
+)
+
+// metricInput is a group's stats, outcomes or permits on a node.
 type metricInput struct {
-	word, node, group string
-	// differsOn reads the metric on one node, and reports whether it differs from the last call's value there.
-	differsOn func(node string) bool
-	forget    func()
+	kind  metricKinds
+	node  string // node is "" for a sum over all nodes.
+	group string // group is "" for the outcomes of all groups.
+	// readOn returns the metric's value on one node.
+	readOn func(node string) any
+
+	seen    sync.Map // seen maps each node to the latest result of readOn.
+	follows sync.Map // follows maps each group ID so far to the result of [metricInput.followsGroup].
 }
 
-func (in *inputs) readNodes(run Run, condition *expression.Program) {
-	env := run.Observe()
-	if read := env.Stats; !condition.MayRead("total_completions") { // This changes several times for each search.
-		env.Stats = func(node, group string) (expression.Stats, error) {
+// connect makes the inputs read a run's nodes and responses.
+func (in *inputs) connect(run Run, condition *expression.Program, isRealTime bool) {
+	in.run, in.responses = run, condition.Responses()
+	readsNodes := ReadsNodes(condition.Sources())
+	in.keepsLatest = len(in.loads) > 0 && (readsNodes || len(in.responses) > 0) && !isRealTime
+	if !readsNodes {
+		return
+	}
+
+	in.nodes = run.Observe()
+	if read := in.nodes.Stats; !condition.MayRead("total_completions") {
+		// This counter changes several times for each search, and would cause as many needless evaluations.
+		in.nodes.Stats = func(node, group string) (expression.Stats, error) {
 			stats, err := read(node, group)
 			stats.TotalCompletions = 0
 			return stats, err
 		}
 	}
-	env.Stats = tracked(in, "stats", env.Stats)
-	env.Outcomes = tracked(in, "outcomes", env.Outcomes)
-	env.Permits = tracked(in, "permits", env.Permits)
-	in.nodes, in.names, in.concerns = env, run, map[string]bool{}
+	in.nodes.Stats = tracked(in, statsMetric, in.nodes.Stats)
+	in.nodes.Outcomes = tracked(in, outcomesMetric, in.nodes.Outcomes)
+	in.nodes.Permits = tracked(in, permitsMetric, in.nodes.Permits)
 }
 
 // tracked returns a function that reads a metric, and adds it to the inputs. A node that is down has no counts and no
 // permits, and nor has a group that does not exist. So a sum beside them still has a value.
-func tracked[T comparable](in *inputs, word string, read func(node, group string) (T, error)) func(node, group string) (T, error) {
+func tracked[T comparable](in *inputs, kind metricKinds, read func(node, group string) (T, error)) func(node, group string) (T, error) {
 	return func(node, group string) (T, error) {
+		isThis := func(m *metricInput) bool { return m.kind == kind && m.node == node && m.group == group }
 		in.mu.Lock()
-		if !slices.ContainsFunc(in.metrics, func(m *metricInput) bool { return m.word == word && m.node == node && m.group == group }) {
-			seen := map[string]T{}
-			differsOn := func(node string) bool {
-				now, _ := read(node, group) // The evaluation reports the error.
-				last, known := seen[node]
-				seen[node] = now
-				return !known || now != last
-			}
-			in.metrics = append(in.metrics, &metricInput{word, node, group, differsOn, func() { clear(seen) }})
-			clear(in.concerns)
+		if !slices.ContainsFunc(in.metrics, isThis) {
+			in.metrics = append(in.metrics, &metricInput{kind: kind, node: node, group: group, readOn: func(node string) any {
+				value, _ := read(node, group) // The evaluation reports the error.
+				return value
+			}})
 		}
 		in.mu.Unlock()
 
 		value, err := read(node, group)
+		if err == nil {
+			return value, nil
+		}
 		_, lacksNode := errors.AsType[expression.NoNode](err)
-		if _, lacksGroup := errors.AsType[expression.Absent](err); lacksNode || lacksGroup {
-			err = nil
+		_, lacksGroup := errors.AsType[expression.Absent](err)
+		if lacksNode || lacksGroup {
+			return value, nil
 		}
 		return value, err
 	}
 }
 
-// hasNodeChanged reports whether a metric has changed on a node, at which a search of a group has reached a step. A node
-// counts a search just after its last step, so this also reads the node of the previous call again.
-func (in *inputs) hasNodeChanged(node, groupID string) bool {
+func (in *inputs) metricsSoFar() []*metricInput {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	if !in.isConcernedLocked(groupID) {
-		return false
+	return in.metrics
+}
+
+// hasNodeChanged reports whether a search of a group has changed a metric of the given kinds on a node.
+func (in *inputs) hasNodeChanged(node, groupID string, kinds metricKinds) (changed bool) {
+	for _, m := range in.metricsSoFar() {
+		coversNode := m.node == "" || m.node == node
+		if m.kind&kinds == 0 || !coversNode || !m.followsGroup(groupID, in.run) {
+			continue
+		}
+		value := m.readOn(node)
+		if last, _ := m.seen.Load(node); last != value {
+			m.seen.Store(node, value)
+			changed = true
+		}
 	}
-	changed := in.lastNode != node && in.differsOnLocked(in.lastNode)
-	in.lastNode = node
-	return in.differsOnLocked(node) || changed
+	return changed
 }
 
-// hasLastNodeChanged only reads the node of the last call of [inputs.hasNodeChanged] again.
-func (in *inputs) hasLastNodeChanged() bool {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	return in.differsOnLocked(in.lastNode)
-}
-
-func (in *inputs) differsOnLocked(node string) (differs bool) {
-	for _, m := range in.metrics {
-		differs = (node != "" && (m.node == "" || m.node == node) && m.differsOn(node)) || differs
-	}
-	return differs
-}
-
-// isConcernedLocked is false only if the ID is known to be that of a group which no metric covers. The default group
-// can count the searches of any other.
-func (in *inputs) isConcernedLocked(groupID string) bool {
-	concerned, known := in.concerns[groupID]
+// followsGroup reports whether the searches of the group with an ID may change the metric. The default group can count
+// the searches of any other, and an ID without a name may turn out to be that of the metric's group.
+func (m *metricInput) followsGroup(id string, names Names) bool {
+	follows, known := m.follows.Load(id)
 	if !known {
-		name := in.names.NameOf(groupID)
-		concerned = name == groupID || slices.ContainsFunc(in.metrics, func(m *metricInput) bool {
-			return m.group == name || m.group == "" || m.group == cluster.DefaultGroupID
-		})
-		in.concerns[groupID] = concerned
+		name := names.NameOf(id)
+		follows = name == m.group || name == id || m.group == "" || m.group == cluster.DefaultGroupID
+		m.follows.Store(id, follows)
 	}
-	return concerned
+	return follows.(bool)
 }
 
-// forget makes the next step of each node count as a change, since a crash or a new cluster state can change any
-// metric. It returns true.
-func (in *inputs) forget() bool {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	for _, m := range in.metrics {
-		m.forget()
+// forgetMetrics makes the next call of [inputs.hasNodeChanged] for each node report a change. It is needed after a
+// change that no search has caused, such as a crash.
+func (in *inputs) forgetMetrics() {
+	for _, m := range in.metricsSoFar() {
+		m.seen.Clear()
 	}
-	return true
 }
 
-// haveLoadsChanged reports whether a load's counts differ from those of the last evaluation.
-func (in *inputs) haveLoadsChanged(now time.Duration) bool {
+// haveLoadsChanged reports whether a load's counts differ from those of the latest evaluation.
+func (in *inputs) haveLoadsChanged() bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	for i := range in.loads {
-		if l := &in.loads[i]; l.counts(now) != l.seen {
+		if l := &in.loads[i]; l.tally.Counts() != l.seen {
 			return true
 		}
 	}
 	return false
 }
 
-// env returns the present values, without responses.
-func (in *inputs) env(now time.Duration) expression.Env {
-	in.mu.Lock()
-	defer in.mu.Unlock()
+// present returns the values of this moment, for an evaluation.
+func (in *inputs) present() expression.Env {
 	env := in.nodes
-	env.Loads = make(map[string]expression.LoadAnswer, len(in.loads))
-	for i := range in.loads {
-		l := &in.loads[i]
-		l.seen = l.counts(now)
-		answer := l.seen
-		answer.CountsFromZero = in.countsFromZero
-		env.Loads[l.name] = answer
+	if len(in.responses) > 0 {
+		env.Answers = in.run.AnswersTo(in.responses)
 	}
+	if in.keepsLatest {
+		env = env.Cached()
+		in.latest.Store(new(env))
+	}
+	env.Loads = in.loadCounts()
 	return env
 }
 
-func (l *loadInput) counts(now time.Duration) expression.LoadAnswer {
-	l.CountSent(now)
-	return l.Tally.Counts()
+// atSend returns the values at the send that a load has just counted. That send lies in the past, and a node or a
+// response may have changed since then. So those have their values of the latest evaluation.
+func (in *inputs) atSend() expression.Env {
+	latest := in.latest.Load()
+	if latest == nil {
+		return in.present()
+	}
+	env := *latest
+	env.Loads = in.loadCounts()
+	return env
+}
+
+// loadCounts returns the loads' present counts, and remembers them.
+func (in *inputs) loadCounts() map[string]expression.LoadAnswer {
+	if len(in.loads) == 0 {
+		return nil
+	}
+	all := make(map[string]expression.LoadAnswer, len(in.loads))
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	for i := range in.loads {
+		l := &in.loads[i]
+		l.seen = l.tally.Counts()
+		counts := l.seen
+		counts.CountsFromZero = in.countsFromZero
+		all[l.name] = counts
+	}
+	return all
 }

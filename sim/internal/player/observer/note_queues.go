@@ -10,6 +10,7 @@ import (
 	"github.com/wlmsim/wlmsim/internal/english"
 	"github.com/wlmsim/wlmsim/internal/scenariotime"
 	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/internal/player/load"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -32,12 +33,12 @@ func (a *admissions) countDissolvedLocked(e *probe.Event, now time.Duration) {
 
 // queueNotes returns the notes on request queues that a run with loads needs. In a run without loads, the row of
 // each search tells the same.
-func (rep *Reporter) queueNotes(r *result.Result) (notes []result.Warning) {
+func (rep *Reporter) queueNotes() (notes []result.Warning) {
 	if len(rep.loads) == 0 {
 		return nil
 	}
-	for _, spec := range rep.script.File.Load {
-		if message := noteOnImpatience(&spec, r.Loads[spec.Name]); message != "" {
+	for i, spec := range rep.script.File.Load {
+		if message := noteOnImpatience(&spec, rep.loads[i].Tally); message != "" {
 			notes = append(notes, result.Warning{Line: rep.ledger.lineOf("load." + spec.Name), Message: message})
 		}
 	}
@@ -55,17 +56,14 @@ func (rep *Reporter) queueNotes(r *result.Result) (notes []result.Warning) {
 
 // noteOnImpatience returns a note if clients of a load have given up, and waits in a request queue have taken over half
 // of the time for which they stay. Otherwise it returns "".
-func noteOnImpatience(spec *scenario.Load, s result.Searches) string {
+func noteOnImpatience(spec *scenario.Load, tally *load.Tally) string {
 	patience := time.Duration(spec.CancelAfter)
 	if spec.Retry != nil && spec.Retry.Timeout > 0 {
 		timeout := time.Duration(spec.Retry.Timeout)
 		patience = min(cmp.Or(patience, timeout), timeout)
 	}
-	if s.GaveUp == 0 || s.Wait == nil {
-		return ""
-	}
-	wait := time.Duration(s.Wait.P95 * float64(time.Millisecond))
-	if wait <= patience/2 {
+	waits := tally.QueuedWaits() // The attempts that did not wait would hide a short overload in a long run.
+	if tally.Counts().GaveUp == 0 || waits == nil || waits.P95 <= patience/2 {
 		return ""
 	}
 	return fmt.Sprintf("the clients of load %q leave after %s, but the p95 of their waits in a request queue was over half of that. "+

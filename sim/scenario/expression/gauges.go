@@ -18,13 +18,15 @@ import (
 // gauges are the fields that return to 0 when the searches have ended.
 var gauges = []string{"held", "buckets", "shared", "in_flight", "current"}
 
-// gauge is one such value of a run. owner tells the nodes, groups and loads apart.
-type gauge struct{ field, owner string }
+// gauge is one such value of a run.
+type gauge struct {
+	field string
+	owner string // the load, or the node and group, whose gauge it is
+}
 
 // EmptyAtEnd returns the name of a gauge if the expression has a comparison of it that tests nothing at the end of a
-// run, as in "permits.d1.g.held <= 5". Neither one leak more nor the lack of a leak would change that comparison's
-// result. env has the data of the end, and makeVars turns an Env into variables. The error says that some comparison
-// could not be evaluated, and that no other one is empty.
+// run, as in "permits.d1.g.held <= 5". env has the data of the end, and makeVars turns an Env into variables. The error
+// says that some comparison could not be evaluated, and that no other one is empty.
 func (p *Program) EmptyAtEnd(env Env, makeVars func(Env) map[string]any) (field string, err error) {
 	if len(p.inspection.gauges) == 0 {
 		return "", nil
@@ -35,35 +37,44 @@ func (p *Program) EmptyAtEnd(env Env, makeVars func(Env) map[string]any) (field 
 		if !ok || len(comparison.inspection.gauges) == 0 {
 			continue
 		}
-		read := map[gauge]int{}
-		found, missing := comparison.Eval(makeVars(env.withGauges(func(g gauge, value int) int {
-			if comparison.readsGauge(g) {
-				read[g] = value
+		ignores, missing := comparison.ignoresLeaks(env, makeVars)
+		if ignores {
+			return comparison.inspection.gauges[0], nil
+		}
+		err = errors.Join(err, missing)
+	}
+	return "", err
+}
+
+// ignoresLeaks reports whether a comparison reads gauges, but has the same result if any one of them is higher by 1, or
+// is 0. The second trial is for a run that has leaked, and whose file expects that.
+func (p *Program) ignoresLeaks(env Env, makeVars func(Env) map[string]any) (bool, error) {
+	read := map[gauge]int{}
+	actual, err := p.Eval(makeVars(env.withGauges(func(g gauge, value int) int {
+		if p.readsGauge(g) {
+			read[g] = value
+		}
+		return value
+	})))
+	if err != nil {
+		return false, err
+	}
+
+	changesResult := func(changed gauge, to int) bool {
+		other, err := p.Eval(makeVars(env.withGauges(func(g gauge, value int) int {
+			if g == changed {
+				return to
 			}
 			return value
 		})))
-		if err = errors.Join(err, missing); missing != nil {
-			continue
-		}
-
-		differs := func(changed gauge, to int) bool {
-			other, err := comparison.Eval(makeVars(env.withGauges(func(g gauge, value int) int {
-				if g == changed {
-					return to
-				}
-				return value
-			})))
-			return err != nil || !reflect.DeepEqual(other, found)
-		}
-		isTest := len(read) == 0
-		for g, value := range read {
-			isTest = isTest || differs(g, value+1) || differs(g, 0)
-		}
-		if !isTest {
-			return comparison.inspection.gauges[0], nil
+		return err != nil || !reflect.DeepEqual(other, actual)
+	}
+	for g, value := range read {
+		if changesResult(g, value+1) || changesResult(g, 0) {
+			return false, nil
 		}
 	}
-	return "", err
+	return len(read) > 0, nil // A field of a response, such as a.queue.current, only has the name of a gauge.
 }
 
 func (p *Program) readsGauge(g gauge) bool {
@@ -98,9 +109,13 @@ func (p *Program) AlwaysEmptyAtEnd(makeVars func(Env) map[string]any) (field str
 }
 
 // DescribeEmptyBound says why a run's expectation is inconclusive, given the result of [Program.EmptyAtEnd].
-func DescribeEmptyBound(field string) string {
+func (p *Program) DescribeEmptyBound(field string) string {
 	const format = "the bound on %s checks nothing, because %[1]s is 0 at the end of a run: to check every moment, write its opposite after never:"
-	return fmt.Sprintf(format, field)
+	text := fmt.Sprintf(format, field)
+	if slices.ContainsFunc(totals, p.Reads) {
+		text += "\nto check only the other values at the end, leave out " + field
+	}
+	return text
 }
 
 // comparisonsIn splits a condition at "and", "or" and "not". Inside all(LIST, ...) and the like, each part becomes the
@@ -166,7 +181,7 @@ func (p *Program) ThroughObserved() *Program {
 	return whole
 }
 
-// inliner replaces each name that it has with the syntax tree of that name's text.
+// inliner maps the names of explore.observe to their texts. It replaces each such name with the syntax tree of its text.
 type inliner map[string]string
 
 // Visit implements [ast.Visitor].
