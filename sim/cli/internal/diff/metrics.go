@@ -35,8 +35,15 @@ func (p *pair) metrics(migrated bool) (rows [][]string) {
 // such as those of one load. A metric is left out if one result has not recorded it, and the other has nothing to
 // show (see [outcome.IsBlank]).
 func (p *pair) metricsOf(prefix string, of func(*result.Result) result.Searches) (rows [][]string) {
+	inA, inB := of(p.a.Result), of(p.b.Result)
 	for _, metric := range outcome.Compared(milliseconds) {
 		a, b := metric.Cell(of, p.a.Result), metric.Cell(of, p.b.Result)
+		if metric.IsWaitTime() && hasOnlyQueuedWaits(inA) && !hasOnlyQueuedWaits(inB) {
+			a = outcome.Unknown
+		}
+		if metric.IsWaitTime() && hasOnlyQueuedWaits(inB) && !hasOnlyQueuedWaits(inA) {
+			b = outcome.Unknown
+		}
 		r := row(prefix+metric.Label, a, b)
 		if a != b && (isKnown(r) || !slices.ContainsFunc(r[1:], outcome.IsBlank)) {
 			rows = append(rows, r)
@@ -44,6 +51,10 @@ func (p *pair) metricsOf(prefix string, of func(*result.Result) result.Searches)
 	}
 	return rows
 }
+
+// hasOnlyQueuedWaits reports whether the statistics of waits leave out the attempts that did not wait, as those of
+// 0.22.0 do. They cannot be converted, and so are comparable only with each other.
+func hasOnlyQueuedWaits(s result.Searches) bool { return s.Wait != nil && s.WaitAttempts == 0 }
 
 // isKnown reports whether both results have recorded a row's value. Otherwise the row does not prove that they
 // differ.
