@@ -38,10 +38,10 @@ func (p *pair) metricsOf(prefix string, of func(*result.Result) result.Searches)
 	inA, inB := of(p.a.Result), of(p.b.Result)
 	for _, metric := range outcome.Compared(milliseconds) {
 		a, b := metric.Cell(of, p.a.Result), metric.Cell(of, p.b.Result)
-		if metric.IsWaitTime() && hasOnlyQueuedWaits(inA) && !hasOnlyQueuedWaits(inB) {
+		if metric.IsWaitTime() && hasOnlyQueuedWaits(inA) && inB.WaitAttempts > 0 {
 			a = outcome.Unknown
 		}
-		if metric.IsWaitTime() && hasOnlyQueuedWaits(inB) && !hasOnlyQueuedWaits(inA) {
+		if metric.IsWaitTime() && hasOnlyQueuedWaits(inB) && inA.WaitAttempts > 0 {
 			b = outcome.Unknown
 		}
 		r := row(prefix+metric.Label, a, b)
