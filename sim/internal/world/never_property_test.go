@@ -1,6 +1,7 @@
 package world_test
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"reflect"
@@ -22,12 +23,13 @@ func TestNeverDoesNotPassIfASampleFindsItTrue(t *testing.T) {
 	if !exact.Enabled {
 		t.Skip("only a build with the overlay repeats a run exactly")
 	}
-	first, foundTrue := testenv.Seed(t), 0
-	for i := range testenv.Iterations[uint64](4, 200) {
-		g := neverGenerator{Rand: rand.New(rand.NewPCG(first+i, 0))}
+	seed, wanted := testenv.Seed(t), testenv.Iterations(4, 200)
+	foundTrue := 0
+	for compared := 0; compared < wanted; seed++ {
+		g := neverGenerator{Rand: rand.New(rand.NewPCG(seed, 0))}
 		file := g.scenario()
 
-		// In both runs, the last step is at 5s.
+		// In both runs, the last step is at 5s. The second run has each condition twice, in two spellings.
 		sampled := file + "  - at: 0s\n    every: 100ms\n    times: 51\n    expect:\n"
 		watched := file + "  - {at: 5s, expect: 1 == 1}\nexpect:\n"
 		var conditions []condition
@@ -35,7 +37,7 @@ func TestNeverDoesNotPassIfASampleFindsItTrue(t *testing.T) {
 			if c := g.condition(2); !c.meansEnd {
 				conditions = append(conditions, c)
 				sampled += fmt.Sprintf("      - %q\n", "not ("+c.text+")")
-				watched += fmt.Sprintf("  - never: %q\n", c.text)
+				watched += fmt.Sprintf("  - never: %q\n  - never: %q\n", c.text, cmp.Or(c.swapped, "false"))
 			}
 		}
 
@@ -43,12 +45,18 @@ func TestNeverDoesNotPassIfASampleFindsItTrue(t *testing.T) {
 		if !reflect.DeepEqual(samples.Loads, nevers.Loads) {
 			continue // A sample has changed the order of two threads that were due at its instant.
 		}
-		verdicts := lastChecks(nevers, len(conditions))
-		for j, sample := range lastChecks(samples, len(conditions)) {
+		compared++
+		verdicts := lastChecks(nevers, 2*len(conditions))
+		for i, sample := range lastChecks(samples, len(conditions)) {
+			never, swapped := verdicts[2*i], verdicts[2*i+1]
+			reproducer := file + "expect:\n  - never: " + conditions[i].text
 			if sample.Verdict == check.Failed {
 				foundTrue++
-				require.NotEqual(t, check.Passed, verdicts[j].Verdict,
-					"%s\n%sexpect:\n  - never: %s", sample.Message, file, conditions[j].text)
+				require.NotEqual(t, check.Passed, never.Verdict, "%s\n%s", sample.Message, reproducer)
+			}
+			if conditions[i].swapped != "" {
+				require.Equal(t, never.Verdict == check.Failed, swapped.Verdict == check.Failed,
+					"the order of the operands decides: %s%s\n%s", never.Message, swapped.Message, reproducer)
 			}
 		}
 	}
@@ -80,6 +88,7 @@ type condition struct {
 	// meansEnd is set if the manual lets a "never" test the condition only at the end of the run. opposite is the
 	// same for its negation.
 	meansEnd, opposite bool
+	swapped            string // If the condition is an "and", this has its operands in the other order.
 }
 
 func (g *neverGenerator) oneOf(texts ...string) string { return texts[g.IntN(len(texts))] }
@@ -157,23 +166,28 @@ func (g *neverGenerator) number(depth int) number {
 }
 
 func (g *neverGenerator) condition(depth int) condition {
-	if depth > 0 && g.IntN(3) == 0 {
-		x, y := g.condition(depth-1), g.condition(depth-1)
-		switch g.IntN(4) {
+	if depth > 0 && g.IntN(2) == 0 {
+		x, y := g.condition(depth-1), g.condition(0)
+		left, right := "("+x.text+")", "("+y.text+")"
+		both := condition{text: left + " and " + right, meansEnd: x.meansEnd && y.meansEnd, opposite: x.opposite && y.opposite}
+		switch g.IntN(5) {
 		case 0:
-			return condition{"not (" + x.text + ")", x.opposite, x.meansEnd}
+			return condition{text: "not " + left, meansEnd: x.opposite, opposite: x.meansEnd}
 		case 1:
-			return condition{"(" + x.text + ") or (" + y.text + ")", x.meansEnd || y.meansEnd, x.opposite && y.opposite}
+			return condition{text: left + " or " + right, meansEnd: x.meansEnd || y.meansEnd, opposite: both.opposite}
 		}
-		return condition{"(" + x.text + ") and (" + y.text + ")", x.meansEnd && y.meansEnd, x.opposite && y.opposite}
+		both.swapped = right + " and " + left
+		return both
 	}
 
-	x := g.number(2)
+	x := g.number(max(1, depth))
 	n, operator := g.IntN(x.scale+1), g.oneOf(">", ">", ">=", "==", "==", "==", "<", "<=", "!=")
 	switch kind := g.IntN(10); {
 	case kind == 0:
-		pending := g.oneOf("slow", "fast")
-		return []condition{{pending + " == 0", true, false}, {pending + " != 0", false, true}}[g.IntN(2)]
+		search := g.oneOf("slow", "fast")
+		return []condition{
+			{text: search + " == 0", meansEnd: true}, {text: search + " != 0", opposite: true}, {text: "not " + search + ".timed_out"},
+		}[g.IntN(3)]
 	case kind == 1:
 		return condition{text: fmt.Sprintf("%d < %s < %d", n, x.text, n+2)}
 	case kind < 6:
@@ -183,5 +197,5 @@ func (g *neverGenerator) condition(depth int) condition {
 	}
 	fallsShort := operator == "<" || operator == "<=" || operator == "!=" || (operator == "==" && n == 0)
 	reaches := operator == ">" || operator == ">=" || (operator == "!=" && n == 0)
-	return condition{fmt.Sprintf("%s %s %d", x.text, operator, n), x.isTotal && fallsShort, x.isTotal && reaches}
+	return condition{text: fmt.Sprintf("%s %s %d", x.text, operator, n), meansEnd: x.isTotal && fallsShort, opposite: x.isTotal && reaches}
 }

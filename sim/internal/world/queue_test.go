@@ -274,3 +274,16 @@ steps: [{at: 4500ms, search: long, group: g, takes: 5s}]`)
 	require.Zero(t, r.Loads["app"].Wait.P95)
 	require.Contains(t, fmt.Sprint(r.Notes), "leave after 2s")
 }
+
+func TestWaitsOfOnlyThrottledSearchesAreMissing(t *testing.T) {
+	const file = `
+profile: "3.11"
+cluster: {nodes: 1, latency: 0s}
+groups: {g: {node_limit: 1, queue: 1}}
+load:
+  first: {group: g, burst: 2, takes: 1s}
+  late:  {group: g, burst: 1, from: 500ms}
+`
+	require.Equal(t, check.Inconclusive, judgedBy(t, file, "load.late.wait.max < 1s").Verdict)
+	require.Equal(t, check.Passed, judgedBy(t, file, "load.first.wait.max < 9s").Verdict)
+}

@@ -102,6 +102,8 @@ func (l LoadAnswer) whyAbsent(field string) string {
 		return "has sent no searches"
 	case l.Served+l.Refused+l.GaveUp+l.Failed == 0 && (field == "latency_all" || isShare(field)):
 		return "has no finished searches"
+	case field == "wait" && !l.HasWaits && l.Served == 0:
+		return "has no waits, because none of its searches was admitted or queued"
 	}
 	return ""
 }

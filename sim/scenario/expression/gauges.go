@@ -32,9 +32,8 @@ func (p *Program) EmptyAtEnd(env Env, makeVars func(Env) map[string]any) (field 
 		return "", nil
 	}
 	env = env.Cached()
-	for _, node := range comparisonsIn(p.syntax()) {
-		comparison, ok := p.subexpression(node)
-		if !ok || len(comparison.inspection.gauges) == 0 {
+	for _, comparison := range p.comparisons() {
+		if len(comparison.inspection.gauges) == 0 {
 			continue
 		}
 		ignores, missing := comparison.ignoresLeaks(env, makeVars)
@@ -116,27 +115,6 @@ func (p *Program) DescribeEmptyBound(field string) string {
 		text += "\nto check only the other values at the end, leave out " + field
 	}
 	return text
-}
-
-// comparisonsIn splits a condition at "and", "or" and "not". Inside all(LIST, ...) and the like, each part becomes the
-// list of its results.
-func comparisonsIn(condition ast.Node) (parts []ast.Node) {
-	switch n := condition.(type) {
-	case *ast.UnaryNode:
-		return comparisonsIn(n.Node)
-	case *ast.BinaryNode:
-		if isAnd(n) || isOr(n) {
-			return append(comparisonsIn(n.Left), comparisonsIn(n.Right)...)
-		}
-	case *ast.BuiltinNode:
-		if slices.Contains([]string{"all", "any", "none"}, n.Name) {
-			for _, part := range comparisonsIn(n.Arguments[1].(*ast.PredicateNode).Node) {
-				parts = append(parts, &ast.BuiltinNode{Name: "map", Arguments: []ast.Node{n.Arguments[0], &ast.PredicateNode{Node: part}}})
-			}
-			return parts
-		}
-	}
-	return []ast.Node{condition}
 }
 
 // withGauges returns an Env in which each gauge has the value that change returns for it.

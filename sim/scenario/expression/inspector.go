@@ -3,6 +3,7 @@ package expression
 import (
 	"fmt"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -264,8 +265,12 @@ func sourceText(n ast.Node) string {
 	if _, item := n.(*ast.PointerNode); item {
 		return "an item of the list"
 	}
-	return strings.NewReplacer(responseVar+".", "", responseVar, "the request").Replace(writtenPeriods(n.String()))
+	text := metricCall.ReplaceAllStringFunc(writtenPeriods(n.String()), strings.NewReplacer(`("`, ".", `", "`, ".", `")`, "").Replace)
+	return strings.NewReplacer(responseVar+".", "", responseVar, "the request").Replace(text)
 }
+
+// metricCall matches the call into which the [resolver] has turned a path with literal names, such as stats("d1", "g").
+var metricCall = regexp.MustCompile(`\b(stats|outcomes|permits|state)\("[\w-]+"(, "[\w-]+")?\)`)
 
 // fieldName returns the field that n accesses, such as "status" for a.status, or "" if n is not a
 // field access.

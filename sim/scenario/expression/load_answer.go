@@ -51,6 +51,8 @@ type LoadAnswer struct {
 	// admitted at once has waited for 0s.
 	Wait Latency `expr:"wait"`
 
+	// HasWaits is false if Wait covers no attempt. That is always so under a profile without request queues.
+	HasWaits bool `expr:"-"`
 	// CountsFromZero makes the counts of a load that has sent nothing 0, instead of missing.
 	CountsFromZero bool `expr:"-"`
 

@@ -29,36 +29,40 @@ var totals = []string{
 func (p *Program) MustBeWatched() bool {
 	root := p.syntax()
 	isShortfall := p.stays(root, false) || isShortOfSent(root)
-	return !p.stays(root, true) && !isShortfall && !isInequalityOfTotals(root)
+	return !p.stays(root, true) && !isShortfall && !p.isInequalityOfTotals(root)
 }
 
 // stays reports whether a condition is known to keep the given value once it has it.
 func (p *Program) stays(condition ast.Node, value bool) bool {
-	if isFixed(condition) && p.responsesKeep(condition, value) {
-		return true
-	}
-	if not, ok := condition.(*ast.UnaryNode); ok {
-		return p.stays(not.Node, !value)
-	}
+	return !slices.ContainsFunc(termsOf(condition), func(t term) bool {
+		if isFixed(t.node) {
+			return !p.responsesKeep(t.signed(), value)
+		}
+		return !p.comparisonKeeps(t.node, value != t.isNegated)
+	})
+}
+
+// comparisonKeeps is [Program.stays] for a term that reads a load or a node.
+func (p *Program) comparisonKeeps(condition ast.Node, value bool) bool {
 	n, ok := condition.(*ast.BinaryNode)
 	if !ok {
 		return false
 	}
-	if isAnd(n) || isOr(n) {
-		return p.stays(n.Left, value) && p.stays(n.Right, value)
-	}
-
 	total, operator, bound := n.Left, n.Operator, n.Right
 	if isFixed(total) {
 		total, operator, bound = bound, mirrored[operator], total
 	}
-	isZero := bound.String() == "0" // No total is negative, so it differs from 0 only if it is above.
+
+	// No total is negative, so it differs from 0 only if it is above.
+	isZero := slices.Contains([]string{"0", "0s"}, unescapeTokens(bound.String()))
 	turnsTrue := operator == ">" || operator == ">=" || (operator == "!=" && isZero)
 	turnsFalse := operator == "<" || operator == "<=" || (operator == "==" && isZero)
-	return grows(total) && isFixed(bound) && ((value && turnsTrue) || (!value && turnsFalse))
+	// A field of a response is a fixed bound too, but only from the moment at which that response arrives.
+	isResponseBound := isFixed(bound) && !p.AllowsNoResponse() && turnsTrue && value
+	return grows(total) && (p.isConstant(bound) || isResponseBound) && ((value && turnsTrue) || (!value && turnsFalse))
 }
 
-// responsesKeep is [Program.stays] for a condition that reads nothing but responses.
+// responsesKeep is [Program.stays] for a term that reads nothing but responses.
 func (p *Program) responsesKeep(condition ast.Node, value bool) bool {
 	part, ok := p.subexpression(condition)
 	if !ok {
@@ -114,6 +118,12 @@ func isFixed(value ast.Node) bool {
 	}) == nil
 }
 
+// isConstant reports whether a value reads no load, no node and no response.
+func (p *Program) isConstant(value ast.Node) bool {
+	readsResponse := func(id string) bool { return mentions(value, id) }
+	return isFixed(value) && !slices.ContainsFunc(p.inspection.responses, readsResponse)
+}
+
 // isShortOfSent reports whether a condition says that counts of a load have not reached its sent, as in
 // "load.a.served + load.a.throttled < load.a.sent".
 func isShortOfSent(condition ast.Node) bool {
@@ -129,7 +139,15 @@ func isShortOfSent(condition ast.Node) bool {
 }
 
 // isInequalityOfTotals reports whether a condition is "!=" between two totals, or between a total and a number.
-func isInequalityOfTotals(condition ast.Node) bool {
+func (p *Program) isInequalityOfTotals(condition ast.Node) bool {
 	n, ok := condition.(*ast.BinaryNode)
-	return ok && n.Operator == "!=" && grows(n.Left) && grows(n.Right)
+	return ok && n.Operator == "!=" && !isFixed(n) && p.isSumOfTotals(n.Left) && p.isSumOfTotals(n.Right)
+}
+
+// isSumOfTotals reports whether a value is a total, a number, or a sum of those.
+func (p *Program) isSumOfTotals(value ast.Node) bool {
+	if sum, ok := value.(*ast.BinaryNode); ok && sum.Operator == "+" {
+		return p.isSumOfTotals(sum.Left) && p.isSumOfTotals(sum.Right)
+	}
+	return p.isConstant(value) || (fieldName(value) != "" && grows(value))
 }

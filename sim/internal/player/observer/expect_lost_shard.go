@@ -11,7 +11,7 @@ import (
 const (
 	lostShardNote = "a search was served from a shard whose last copy had been on a lost disk; in OpenSearch that shard stays missing, " +
 		"so the search gets partial results or 503, whereas wlmsim gives a node its shards back"
-	lostShardDoubt = "wlmsim cannot predict this, because it has served a search from a shard whose last copy was on a lost disk\n" +
+	lostShardDoubt = "this run does not predict what searches get, because it has served one from a shard whose last copy was on a lost disk\n" +
 		"give the index more replicas, or remove disk: lost"
 )
 

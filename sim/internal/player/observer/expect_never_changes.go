@@ -56,7 +56,7 @@ func (o *Observer) beginToWatch(canFall func(*expression.Program) bool) {
 // lookAfter evaluates the conditions whose values a node may have changed just before a step.
 func (o *Observer) lookAfter(e *probe.Event) {
 	switch e.Step {
-	case probe.ApplierPublished, probe.MapWriteEnd, probe.ApplierNotified:
+	case probe.ApplierPublished, probe.ApplierNotified:
 		o.NodeChanged()
 	case probe.AcquireLook, probe.Acquired, probe.Rejected, probe.Queued, probe.Dequeued, probe.Released,
 		probe.SharedGrant, probe.SharedReturn:
@@ -83,7 +83,7 @@ func (o *Observer) lookAt(haveChanged func(*inputs) bool) {
 	o.lookAtSends()
 	for _, w := range o.watches {
 		if w.isActive() && haveChanged(&w.inputs) {
-			o.look(w, w.inputs.present(), o.run.Now())
+			o.look(w)
 		}
 	}
 }
@@ -108,7 +108,8 @@ func (o *Observer) lookAtSends() {
 		}
 		for _, w := range o.watches {
 			if w.isActive() && w.inputs.haveLoadsChanged() {
-				o.look(w, w.inputs.atSend(), at)
+				env := w.inputs.atSend()
+				o.judge(w, env, w.makeVars(env), at)
 			}
 		}
 	}

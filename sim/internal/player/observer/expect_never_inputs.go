@@ -22,6 +22,9 @@ type inputs struct {
 	// latest has the responses and the nodes' values of the latest evaluation, if [inputs.atSend] needs them.
 	latest      atomic.Pointer[expression.Env]
 	keepsLatest bool
+	// kept has the nodes' values in the condition, if keepsLatest is set. Each evaluation must read them all into latest,
+	// even if it skips some. "load.a.in_flight > 0 and permits.d1.g.held == 0" needs held as it was before the send.
+	kept []*expression.Program
 
 	mu      sync.Mutex
 	loads   []loadInput
@@ -69,6 +72,9 @@ func (in *inputs) connect(run Run, condition *expression.Program, isRealTime boo
 		return
 	}
 
+	if in.keepsLatest {
+		in.kept = condition.NodeValues()
+	}
 	in.nodes = run.Observe()
 	if read := in.nodes.Stats; !condition.MayRead("total_completions") {
 		// This counter changes several times for each search, and would cause as many needless evaluations.
