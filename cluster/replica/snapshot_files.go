@@ -1,12 +1,10 @@
 package replica
 
 import (
-	"errors"
 	"fmt"
 	"hash/crc64"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"time"
 
@@ -42,9 +40,8 @@ func (f files) storeSnapshot(meta raft.SnapshotMeta, state []byte) (id string, e
 		func() error {
 			return atomicfile.WriteJSON(filepath.Join(partial, "meta.json"), snapshotDescription{meta, sum.Sum(nil)})
 		},
-		func() error { return syncDirectory(partial) },
 		func() error { return os.Rename(partial, complete) },
-		func() error { return syncDirectory(snapshotFolder(f.dir)) },
+		func() error { return atomicfile.SyncDirectory(snapshotFolder(f.dir)) },
 		f.storeChecksum,
 	} {
 		if err := step(); err != nil {
@@ -66,17 +63,4 @@ func (f files) removePartialSnapshots() {
 			_ = os.RemoveAll(filepath.Join(snapshotFolder(f.dir), e.Name()))
 		}
 	}
-}
-
-// syncDirectory makes the renames in a directory durable with fsync. It skips the fsync on Windows,
-// which cannot sync a directory.
-func syncDirectory(path string) error {
-	dir, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	if runtime.GOOS != "windows" {
-		err = dir.Sync()
-	}
-	return errors.Join(err, dir.Close())
 }

@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/wlmsim/wlmsim/internal/atomicfile"
 )
 
 // Stop stops the replica because of an error, and returns when it no longer takes requests.
@@ -52,7 +54,7 @@ func (s *Store) markDiverged(reason error) error {
 	// error anyway.
 	_, _ = fmt.Fprintln(file, strings.TrimSuffix(reason.Error(), ": "+ErrDiverged.Error()))
 	_ = file.Sync()
-	return syncDirectory(s.dir)
+	return atomicfile.SyncDirectory(s.dir)
 }
 
 // checkNotDivergedLocked returns an error if markDiverged has marked the store.
