@@ -154,7 +154,7 @@ func stuckBefore(backend Backend) time.Time {
 	return time.Now().Add(-patience)
 }
 
-// worthWaitingFor reports whether later writes should still wait for w. They should not if w has returned with an
+// worthWaitingFor reports whether later writes should normally still wait for w. They should not if w has returned with an
 // unknown outcome, or if it is stuck, which means that it began before cutoff; see [stuckBefore].
 func (w *write) worthWaitingFor(cutoff time.Time) bool { return !w.abandoned && w.began.After(cutoff) }
 
@@ -164,11 +164,27 @@ func (p *pendingWrites) tryToSendLocked(
 	t := script.TargetOf(w.step)
 	earlier := p.undecidedLocked(w, t, state)
 	r := p.builder.requestOf(w.step, state, correction, earlier)
-	holdsBack := func(e *write) bool { return e.worthWaitingFor(cutoff) && e.holdsBack(w, r) }
+	holdsBack := func(e *write) bool {
+		// A request that omits a key also waits for a write that has returned with an unknown outcome. That write
+		// may still give the group a limit, and the step would then get status 200 without having set the key.
+		if r.omitsKey {
+			return e.began.After(cutoff)
+		}
+		return e.worthWaitingFor(cutoff) && e.holdsBack(w, r)
+	}
 	if slices.ContainsFunc(earlier, holdsBack) || p.awaitsOtherTargetLocked(w, state, cutoff) {
 		w.waited = true
 		return nil
 	}
+
+	r.obstacle = p.obstacleToRuleLocked(w, state)
+	// If the earlier writes are stuck, send the step's own keys once more. That either sets them all, or fails.
+	if r.omitsKey && len(earlier) > 0 {
+		r = p.builder.requestOf(w.step, state, ownKeys, earlier)
+		r.mayNeedCorrection, r.isLast = false, true
+		r.obstacle = "its keys need a group with a limit, and the outcome of an earlier write to the group was still unknown"
+	}
+
 	w.overlapped = false
 	for _, other := range p.byTarget[t] {
 		if other.sent != nil {
@@ -176,7 +192,6 @@ func (p *pendingWrites) tryToSendLocked(
 			w.overlapped = true
 		}
 	}
-	r.obstacle = p.obstacleToRuleLocked(w, state)
 	w.sent = r
 	p.revision++
 	if w.waited {

@@ -158,16 +158,20 @@ steps:`
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			r := passesWithSeeds(t, head+row.steps)
-			var notes []string
-			for _, note := range r.Notes {
-				if strings.HasPrefix(note.Message, "put_") || strings.HasPrefix(note.Message, "delete_") {
-					notes = append(notes, note.Message)
-				}
-			}
-			require.Equal(t, row.want, strings.Join(notes, "\n"))
+			require.Equal(t, row.want, strings.Join(notesOnWrites(r), "\n"))
 			require.Empty(t, r.Warnings)
 		})
 	}
+}
+
+// notesOnWrites returns the messages of the notes on steps that change a group or a rule.
+func notesOnWrites(r *result.Result) (messages []string) {
+	for _, note := range r.Notes {
+		if strings.HasPrefix(note.Message, "put_") || strings.HasPrefix(note.Message, "delete_") {
+			messages = append(messages, note.Message)
+		}
+	}
+	return messages
 }
 
 func TestNotesSayWhyAStepFailedOrWaited(t *testing.T) {
