@@ -9,6 +9,9 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster"
 )
 
 // storedNodes are the nodes of a recorded data directory.
@@ -40,6 +43,7 @@ func (b Build) recordData(to string) error {
 		if err != nil {
 			return err
 		}
+		time.Sleep(cluster.DeletedRuleListedFor) // Otherwise state.txt would list the rule that was just deleted.
 		state, err := describeState(node)
 		return errors.Join(err, writeLines(filepath.Join(to, "state.txt"), state))
 	})
