@@ -36,8 +36,8 @@ func identityKeys() storedKeys {
 }
 
 // check returns an [OptionsError] if no release of wlmsim can have written text. format is the data format that
-// the text states. Unknown keys are allowed only if that is the current format, because a later release may add
-// keys to it.
+// the text states. Unknown keys are allowed if it states a format of wlmsim, because such a file is wlmsim's even if
+// it has been edited since.
 func (k storedKeys) check(path string, text []byte, format int) error {
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(text, &fields); err != nil {
@@ -47,7 +47,7 @@ func (k storedKeys) check(path string, text []byte, format int) error {
 	for _, key := range slices.Concat(k.always, k.optional) {
 		delete(fields, key)
 	}
-	if incomplete || (len(fields) > 0 && format != dataFormat) {
+	if incomplete || (len(fields) > 0 && format < firstNumberedFormat) {
 		return OptionsError{fmt.Errorf("%s was not written by wlmsim, and would be replaced: choose another data directory", path)}
 	}
 	return nil

@@ -19,7 +19,8 @@ func TestDataDirectoryIsRefusedOnlyForAFileThatNoReleaseWrote(t *testing.T) {
 	}{
 		{"cluster.json", `{"managers": null}`, false},
 		{"cluster.json", `{"format": 3, "managers": null, "roles": {"m1": ["data"]}, "unpopulated": true}`, false},
-		{"cluster.json", `{"format": 3, "managers": null, "of_a_later_release": 1}`, false},
+		{"cluster.json", `{"format": 3, "managers": null, "note": "edited"}`, false},
+		{"cluster.json", `{"format": 1, "managers": null, "note": "edited"}`, true},
 		{"cluster.json", `{"managers": [], "workers": ["a"]}`, true},
 		{"cluster.json", `{"Managers": []}`, true},
 		{"cluster.json", `{"format": 3}`, true},

@@ -93,8 +93,9 @@ func StartNode(o NodeOptions) (_ *Node, err error) {
 		return nil, err
 	}
 
-	// Save the identity before Raft creates its log. A later start would treat a log without an identity as a
-	// damaged directory.
+	// Save the identity before Raft opens its log. A later start would treat a log without an identity as a
+	// damaged directory. Saving also raises the directory's format, which keeps earlier releases away from the
+	// records that this process is about to write.
 	seed := randomSeed()
 	self := o.updatedIdentity(remembered, s.addresses, seed)
 	if err := self.save(o.DataDir); err != nil {

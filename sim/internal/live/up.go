@@ -233,6 +233,16 @@ func (c *Cluster) start(ctx context.Context, o Options) error {
 			return err
 		}
 	}
+	// Raise the format of a stored cluster before any node writes. Leave it alone if the nodes are still running,
+	// since their release could then not start them again.
+	if founded.wasReady && founded.Format < dataFormat {
+		if err := checkDataDir(o.DataDir, c.Places); err != nil {
+			return err
+		}
+		if err := founded.save(o.DataDir); err != nil {
+			return err
+		}
+	}
 	if err := c.startMembers(ctx, o, len(founded.Managers) == 0, nodes); err != nil {
 		return err
 	}

@@ -44,8 +44,8 @@ func unpackData(t *testing.T, release string) string {
 }
 
 // requireWhole starts the cluster, and requires the release's state and a successful write.
-func requireWhole(t *testing.T, release, dir string) {
-	require.NoError(t, current.withCluster([]string{"--data-dir", dir}, func(node nodeURL) error {
+func requireWhole(t *testing.T, release, dir string, flags ...string) {
+	require.NoError(t, current.withCluster(append(flags, "--data-dir", dir), func(node nodeURL) error {
 		state, err := describeState(node)
 		require.NoError(t, err)
 		require.Empty(t, without(readLines(t, release, "state.txt"), state))
@@ -64,9 +64,17 @@ func TestDataDirectoryOpensWhole(t *testing.T) {
 		require.ErrorContains(t, err, "has 3 managers")
 
 		requireWhole(t, release, dir)
-		require.Contains(t, readLines(t, dir, "cluster.json"), `"format": 3,`)
-		require.Contains(t, readLines(t, dir, "m3", "node.json"), `"format": 3,`)
+		require.Contains(t, readLines(t, dir, "cluster.json"), `"format": 4,`)
+		require.Contains(t, readLines(t, dir, "m3", "node.json"), `"format": 4,`)
 	})
+}
+
+// The default profile has no queues, so this directory was recorded under the profile 3.11. Its snapshots and its
+// later log entries each have a group with a queue, and a rule beyond the cluster's maximum.
+func TestDataDirectoryWithQueuesOpensWhole(t *testing.T) {
+	testenv.Slow(t)
+	release := filepath.Join(storedData(t, "203335e56"), "queues")
+	requireWhole(t, release, unpackData(t, release), "--profile", "3.11")
 }
 
 // Package replica interrupts the migration after each step. This test kills it at random
