@@ -169,11 +169,10 @@ func (w *world) tearDown() error {
 // time at which the point was reached, and not the time at which its delay ended.
 func (w *world) hooks(inc *incarnation) []probe.Hook {
 	var hooks []probe.Hook
-	if w.peaks != nil { // This comes first, because the next hook evaluates each "never", which may read a peak.
-		hooks = append(hooks, probe.Observer(w.peaks.Reach))
-	}
 	if w.record.enabled() {
-		hooks = append(hooks, probe.Observer(inc.Reach))
+		hooks = append(hooks, probe.Observer(inc.Reach)) // This also updates the peaks.
+	} else if w.peaks != nil {
+		hooks = append(hooks, probe.Observer(w.peaks.Reach))
 	}
 	if inc.m.cluster.mayDelaySteps {
 		hooks = append(hooks, &delayHook{incarnation: inc, seed: inc.m.seed.Named("delays")})
