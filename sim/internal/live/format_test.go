@@ -1,7 +1,7 @@
 package live_test
 
 import (
-	"bytes"
+	"encoding/json"
 	"os"
 	"path/filepath"
 	"testing"
@@ -26,11 +26,13 @@ func directoryOfFormat3(t *testing.T) string {
 	return dir
 }
 
-func requireFormat3(t *testing.T, want bool, path ...string) {
+func storedFormat(t *testing.T, path ...string) int {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(path...))
 	require.NoError(t, err)
-	require.Equal(t, want, bytes.Contains(text, []byte(`"format": 3,`)), "%s", text)
+	var marker struct{ Format int }
+	require.NoError(t, json.Unmarshal(text, &marker))
+	return marker.Format
 }
 
 // Guards against a kill that leaves new records in a directory which an earlier release still accepts.
@@ -38,8 +40,8 @@ func TestFormatIsRaisedBeforeTheRaftLogIsOpened(t *testing.T) {
 	dir := directoryOfFormat3(t)
 	_, err := live.Up(t.Context(), live.Options{Nodes: 1, HTTP: "127.0.0.1:0", DataDir: dir, Node: options(t)})
 	require.ErrorContains(t, err, "raft.db")
-	requireFormat3(t, false, dir, "cluster.json")
-	requireFormat3(t, false, dir, "m1", "node.json")
+	require.Greater(t, storedFormat(t, dir, "cluster.json"), 3)
+	require.Greater(t, storedFormat(t, dir, "m1", "node.json"), 3)
 }
 
 func TestFormatStaysWhileTheNodesOfAnEarlierReleaseRun(t *testing.T) {
@@ -50,6 +52,6 @@ func TestFormatStaysWhileTheNodesOfAnEarlierReleaseRun(t *testing.T) {
 
 	_, err = live.Up(t.Context(), live.Options{Nodes: 1, HTTP: "127.0.0.1:0", DataDir: dir, Node: options(t)})
 	require.ErrorContains(t, err, "is in use")
-	requireFormat3(t, true, dir, "cluster.json")
-	requireFormat3(t, true, dir, "m1", "node.json")
+	require.Equal(t, 3, storedFormat(t, dir, "cluster.json"))
+	require.Equal(t, 3, storedFormat(t, dir, "m1", "node.json"))
 }

@@ -28,7 +28,8 @@ import (
 const module = "github.com/wlmsim/wlmsim/"
 
 // Guards against a stored type that changes while the format of data directories does not. An earlier release would
-// then write to a directory that it cannot read, instead of refusing it.
+// then write to a directory that it cannot read, instead of refusing it. The test sees neither new keys of a map,
+// nor a change inside a method MarshalJSON.
 func TestStoredTypesChangeOnlyWithTheDataFormat(t *testing.T) {
 	testenv.Slow(t)
 	testenv.NeedClone(t)
