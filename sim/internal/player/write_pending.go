@@ -45,8 +45,11 @@ type pendingWrites struct {
 
 	mu       sync.Mutex
 	byTarget map[script.Target][]*write // in the order of their steps
-	started  int
-	sentLate int // number of requests that were sent after a wait
+	// strayLimits has the writes of a limit that have returned with an unknown outcome, and that a write of other keys
+	// has passed since. They no longer hold most writes back, but may still be on their way to the leader.
+	strayLimits map[script.Target][]*write
+	started     int
+	sentLate    int // number of requests that were sent after a wait
 	// revision changes whenever a write is sent or decided; see [pendingWrites.tryToSend].
 	revision int
 }
@@ -108,10 +111,20 @@ func (p *pendingWrites) finish(w *write, outcome writeOutcome) {
 		w.abandoned = true
 		return
 	}
-	p.removeLocked(script.TargetOf(w.step), func(e *write) bool {
+
+	t := script.TargetOf(w.step)
+	p.removeLocked(t, func(e *write) bool {
 		superseded := outcome == writeSucceeded && e.abandoned && e.number < w.number
+		if superseded && setsLimit(e.step) {
+			p.strayLimits[t] = append(p.strayLimits[t], e)
+		}
 		return e == w || superseded
 	})
+	put := w.step.PutGroup
+	keepsLimits := put != nil && put.NodeLimit == 0 && put.SharedLimit == 0
+	if outcome == writeSucceeded && !keepsLimits { // A stray limit would now undo this write, which gets a note of its own.
+		delete(p.strayLimits, t)
+	}
 }
 
 // counts returns the fields revision and sentLate, which it reads under the lock.
@@ -154,8 +167,8 @@ func stuckBefore(backend Backend) time.Time {
 	return time.Now().Add(-patience)
 }
 
-// worthWaitingFor reports whether later writes should normally still wait for w. They should not if w has returned with an
-// unknown outcome, or if it is stuck, which means that it began before cutoff; see [stuckBefore].
+// worthWaitingFor reports whether later writes should normally still wait for w. They should not if w has returned
+// with an unknown outcome, or if it is stuck, which means that it began before cutoff; see [stuckBefore].
 func (w *write) worthWaitingFor(cutoff time.Time) bool { return !w.abandoned && w.began.After(cutoff) }
 
 func (p *pendingWrites) tryToSendLocked(
@@ -164,25 +177,20 @@ func (p *pendingWrites) tryToSendLocked(
 	t := script.TargetOf(w.step)
 	earlier := p.undecidedLocked(w, t, state)
 	r := p.builder.requestOf(w.step, state, correction, earlier)
-	holdsBack := func(e *write) bool {
-		// A request that omits a key also waits for a write that has returned with an unknown outcome. That write
-		// may still give the group a limit, and the step would then get status 200 without having set the key.
-		if r.omitsKey {
-			return e.began.After(cutoff)
-		}
-		return e.worthWaitingFor(cutoff) && e.holdsBack(w, r)
-	}
-	if slices.ContainsFunc(earlier, holdsBack) || p.awaitsOtherTargetLocked(w, state, cutoff) {
+	holdsBack := func(e *write) bool { return e.worthWaitingFor(cutoff) && e.holdsBack(w, r) }
+	// A request that could lose a key to an earlier limit waits for that write even if its client has left.
+	limits := p.limitsThatDefeatLocked(w, r, earlier)
+	awaitsLimit := slices.ContainsFunc(limits, func(e *write) bool { return e.began.After(cutoff) })
+	if awaitsLimit || slices.ContainsFunc(earlier, holdsBack) || p.awaitsOtherTargetLocked(w, state, cutoff) {
 		w.waited = true
 		return nil
 	}
 
 	r.obstacle = p.obstacleToRuleLocked(w, state)
-	// If the earlier writes are stuck, send the step's own keys once more. That either sets them all, or fails.
-	if r.omitsKey && len(earlier) > 0 {
+	if len(limits) > 0 { // Those writes are stuck. A request with the step's own keys either sets them all, or fails.
 		r = p.builder.requestOf(w.step, state, ownKeys, earlier)
-		r.mayNeedCorrection, r.isLast = false, true
-		r.obstacle = "its keys need a group with a limit, and the outcome of an earlier write to the group was still unknown"
+		r.mayNeedCorrection, r.forbidsCorrection = false, true
+		r.obstacle = "it was still unknown whether an earlier write had given the group a limit"
 	}
 
 	w.overlapped = false
@@ -198,6 +206,15 @@ func (p *pendingWrites) tryToSendLocked(
 		p.sentLate++
 	}
 	return r
+}
+
+// limitsThatDefeatLocked returns the earlier writes of a limit to which w's request r could lose a key; see [mayLoseKeyTo].
+func (p *pendingWrites) limitsThatDefeatLocked(w *write, r *writeRequest, undecided []*write) []*write {
+	if w.step.PutGroup == nil {
+		return nil
+	}
+	isHarmless := func(e *write) bool { return e.number > w.number || !mayLoseKeyTo(e, &w.step.PutGroup.Group, r.form) }
+	return slices.DeleteFunc(slices.Concat(undecided, p.strayLimits[script.TargetOf(w.step)]), isHarmless)
 }
 
 // undecidedLocked returns the writes to a target that precede w, and are not known to be in the state.

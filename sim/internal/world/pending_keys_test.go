@@ -17,7 +17,8 @@ groups: {web: {}, other: {}}
 steps:
   - {at: 1s, delay: applier.received, node: d1, for: 10s}
   - {at: 2s, put_group: other, node_limit: 4}`
-	const stuck = "its keys need a group with a limit, and the outcome of an earlier write to the group was still unknown"
+	const stuck = "it was still unknown whether an earlier write had given the group a limit"
+	const overtaken = "put_group web may have been overtaken: a write that was sent later may have been applied before it"
 	const late = "put_group web was sent late: it had to wait for the outcome of an earlier step"
 	for _, row := range []struct {
 		name, text string
@@ -48,6 +49,15 @@ steps:
   - {at: 2s, put_group: web, node_limit: 1, via: d1}
   - {at: 3s, put_group: web, by: role, via: m1, expect: 200}
 expect: [state.m1.groups.web.node_limit == 1, state.m1.groups.web.by == "role"]`, []string{late}},
+		{"another write has passed the limit", `
+groups: {web: {}, other: {}}
+steps:
+  - {at: 1s, link: [d1, m1], latency: 5s, one_way: true, for: 2s}
+  - {at: 1500ms, put_group: web, node_limit: 1, via: d1, id: first}
+  - {at: 1800ms, end: first}
+  - {at: 2s, put_group: web, resiliency_mode: soft, via: m1}
+  - {at: 4s, put_group: web, by: role, via: m1, expect: 200}
+expect: [state.m1.groups.web.node_limit == 1, state.m1.groups.web.by == "role"]`, []string{overtaken, late}},
 		{"the limit is lost", `
 groups: {web: {}}
 steps:
@@ -62,6 +72,26 @@ expect: [state.m1.groups.web.node_limit == 2]`, []string{late, "put_group web go
 			r := passesWithSeeds(t, "cluster: {managers: 1, data: 1}"+row.text)
 			require.Equal(t, row.notes, notesOnWrites(r))
 			require.Empty(t, r.Warnings)
+		})
+	}
+}
+
+// Guards against a wait for a write that cannot take a key from the step. The steps behind it would be a minute late.
+func TestStepDoesNotWaitForALostWriteThatSetsNoLimit(t *testing.T) {
+	for _, row := range []struct{ name, head, lost, step string }{
+		{"another key", "groups: {web: {}}", "put_group: web, resiliency_mode: soft", "by: role"},
+		{"a creation", "groups: {}", "put_group: web", "by: role"},
+		{"a deletion", "groups: {web: {}}", "delete_group: web", "by: role"},
+		{"a limit that the step does not remove", "profile: reviewed\ngroups: {web: {}}", "put_group: web, node_limit: 1", "node_limit: 2, shared_limit: none"},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			holds(t, run(t, row.head+`
+cluster: {managers: 1, data: 1}
+steps:
+  - {at: 1s, pause: d1, for: 3s}
+  - {at: 2s, `+row.lost+`, via: d1, allow_no_effect: true}
+  - {at: 2500ms, crash: d1}
+  - {at: 10s, put_group: web, `+row.step+`, via: m1, expect: [200, took < 5s]}`))
 		})
 	}
 }
