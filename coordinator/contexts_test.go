@@ -103,7 +103,7 @@ func TestOnlyACancelledTaskEndsTheInterruptedShardsOfALaterPage(t *testing.T) {
 		page, point := coordinator.Request{ScrollID: w.openScroll()}, coordinator.Request{PointID: w.openPoint("logs").ID}
 		w.inject(delayed(time.Minute).on(wire.Query, "d2"))
 
-		require.Error(t, w.search(contextWithTimeout(t, time.Second), page).err)
+		requireCompleted(t, w.search(contextWithTimeout(t, time.Second), page))
 		require.Error(t, w.cancelled(point))
 		require.Equal(t, 12, w.openContexts())
 

@@ -78,8 +78,8 @@ func (s *search) freeOpened(ctx context.Context, calls []*shardCall) {
 
 // freeCancelled frees reader contexts after a page of a scroll was cancelled. For the first page it
 // frees all of them, since the client never gets the scroll ID. For a later page it frees those of the
-// interrupted calls, and only if the search's task was cancelled: a client that merely disconnects can
-// continue its scroll.
+// interrupted calls, and only if the search's task was cancelled: if this node merely closes, the client can
+// continue its scroll on another node.
 func (s *search) freeCancelled(ctx context.Context, calls []*shardCall) {
 	if !s.isScroll() {
 		return

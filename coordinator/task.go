@@ -18,13 +18,16 @@ const (
 	ActionListPoints  = "indices:data/read/point_in_time/readall"
 )
 
-// beginTask registers the search in the task registry, as a child of the task in ctx. It is called only
-// once the search is admitted or queued, so that a throttled search does not pay for a registry entry. Until then,
-// the search has started no work that a client could cancel.
+// beginTask registers the search in the task registry, as a child of the task in ctx unless [search.isOrphan]. It is
+// called only once the search is admitted or queued, so that a throttled search does not pay for a registry entry.
+// Until then, the search has started no work that a client could cancel.
 func (s *search) beginTask(ctx context.Context) context.Context {
 	spec := task.Spec{Action: ActionSearch, Parent: task.From(ctx), OpaqueID: s.request.OpaqueID, Describe: s.describe}
 	if s.request.ScrollID != "" {
 		spec.Action = ActionScroll
+	}
+	if s.isOrphan() {
+		spec.Parent = task.ID{}
 	}
 	ctx, s.task = s.coordinator.config.Tasks.Begin(ctx, spec)
 	return ctx

@@ -126,10 +126,14 @@ func (c *call) endScroll(page *searchAnswer) {
 	page.ScrollID = ""
 }
 
-// freeScroll closes a scroll, even if the client has disconnected.
+// detachedContext returns the context in which a request opens a point in time, or closes one or a scroll. As in
+// OpenSearch, such a request takes effect even if its client disconnects.
+func (c *call) detachedContext() context.Context { return context.WithoutCancel(c.r.Context()) }
+
+// freeScroll closes a scroll.
 func (c *call) freeScroll(id string) {
 	// Ignore the error: a scroll that cannot be cleared expires when its keep-alive runs out.
-	_, _ = c.config.Contexts.ClearScrolls(context.WithoutCancel(c.r.Context()), []string{id})
+	_, _ = c.config.Contexts.ClearScrolls(c.detachedContext(), []string{id})
 	c.closeReaders([]string{id}, true)
 }
 
@@ -152,7 +156,7 @@ func (c *call) clearScroll() error {
 	if err := c.ready(); err != nil {
 		return err
 	}
-	freed, err := c.config.Contexts.ClearScrolls(c.r.Context(), ids)
+	freed, err := c.config.Contexts.ClearScrolls(c.detachedContext(), ids)
 	if err != nil {
 		return err
 	}
@@ -186,7 +190,7 @@ func (c *call) openPoint() error {
 	if err != nil {
 		return err
 	}
-	p, err := c.config.Contexts.OpenPoint(c.r.Context(), coordinator.PointRequest{
+	p, err := c.config.Contexts.OpenPoint(c.detachedContext(), coordinator.PointRequest{
 		Index:         c.vars.get("index"),
 		Options:       options,
 		KeepAlive:     c.duration("keep_alive", 0),
@@ -202,7 +206,7 @@ func (c *call) openPoint() error {
 	if err := c.openReader(p, options); err != nil {
 		// The document snapshot could not be saved, so close the point in time again. If closing fails
 		// too, the point in time expires when its keep-alive runs out.
-		_, _ = c.config.Contexts.FreePoints(context.WithoutCancel(c.r.Context()), []string{p.ID})
+		_, _ = c.config.Contexts.FreePoints(c.detachedContext(), []string{p.ID})
 		return err
 	}
 
@@ -279,7 +283,7 @@ func (c *call) free(ids []string) error {
 	if err := c.ready(); err != nil {
 		return err
 	}
-	freed, err := c.config.Contexts.FreePoints(c.r.Context(), ids)
+	freed, err := c.config.Contexts.FreePoints(c.detachedContext(), ids)
 	if err != nil {
 		return err
 	}

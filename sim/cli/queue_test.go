@@ -111,7 +111,7 @@ func TestRecordingKeepsAQueueAndTakesNoWaitForServiceTime(t *testing.T) {
 	require.Less(t, replayed.Latency.Max-replayed.Wait.Max, replayed.Wait.Max/2)
 }
 
-// Under profile 3.11, a count goes on after its client has left.
+// A count goes on after its client has left.
 func TestRecordingTakesAnAbandonedCountAsServed(t *testing.T) {
 	r := startRecorded(t, "--profile", "3.11")
 	id := r.limit("g", "1 --queue 3")

@@ -56,7 +56,7 @@ func (hc *httpCluster) openPointInTime(index string) (id string, contexts *wire.
 	return point.ID, contexts
 }
 
-func TestDisconnectWhileOpeningContextsFreesThem(t *testing.T) {
+func TestDisconnectWhileOpeningAScrollFreesItsContexts(t *testing.T) {
 	withHTTPCluster(t, "m1 d1 d2", wlm.Profile310, 9, nil, func(hc *httpCluster) {
 		for _, row := range []struct {
 			node, path string
@@ -65,7 +65,6 @@ func TestDisconnectWhileOpeningContextsFreesThem(t *testing.T) {
 			{"d2", "/logs/_search?scroll=1h", probe.DataNodeAnswer},
 			{"m1", "/logs/_search?scroll=1h", probe.Merge},
 			{"m1", "/logs/_search?scroll=1h", probe.Merged},
-			{"d2", "/logs/_search/point_in_time?keep_alive=1h", probe.DataNodeAnswer},
 		} {
 			hc.holdStep(row.node, row.step, probe.Filter{})
 			disconnect, response := hc.startRequest("m1", "POST", row.path, "")

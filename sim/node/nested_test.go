@@ -5,7 +5,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -96,8 +95,8 @@ func TestNestedSearchInAnotherFullBucketIsThrottledBefore310(t *testing.T) {
 	}
 }
 
-// A nested search fails in three ways here: its index is missing, the client disconnects, or a rule
-// sets the workloadGroupId header a second time. Each time, the parent fails too.
+// A nested search fails in two ways here: its index is missing, or a rule sets the workloadGroupId header
+// a second time. Each time, the parent fails too.
 func TestFailedNestedSearchFailsItsParent(t *testing.T) {
 	withHTTPCluster(t, "m1", wlm.ProfileReviewed, 5, nil, func(hc *httpCluster) {
 		r := hc.send("m1", http.MethodPost, "/logs/_search", strings.Replace(termsLookupBody, `"index":"logs"`, `"index":"gone"`, 1))
@@ -105,16 +104,6 @@ func TestFailedNestedSearchFailsItsParent(t *testing.T) {
 		kind, reason := r.errorTypeAndReason(t)
 		require.Equal(t, "index_not_found_exception: no such index [gone]", kind+": "+reason)
 		require.Equal(t, coordinator.GroupOutcomes{Group: hc.groupID, Failed: 1}, hc.outcomes("m1", hc.groupID))
-
-		hc.holdStep("m1", probe.DataNodeAnswer, probe.Filter{})
-		disconnect, response := hc.startRequest("m1", http.MethodPost, "/logs/_search", termsLookupBody)
-		require.Equal(t, 2, hc.permitsHeld("m1", hc.groupID))
-		disconnect()
-		<-response
-		time.Sleep(time.Second)
-		hc.nodes["m1"].Holds().Release(probe.DataNodeAnswer)
-		time.Sleep(time.Second)
-		require.Equal(t, coordinator.GroupOutcomes{Group: hc.groupID, Failed: 1, Cancelled: 2}, hc.outcomes("m1", hc.groupID))
 
 		hc.mustPropose("m1", &cluster.CreateRule{Rule: cluster.Rule{ID: hc.nodes["m1"].NewID(), Description: "all", WorkloadGroup: hc.groupID, IndexPatterns: []string{"logs*"}}})
 		hc.nodes["m1"].Coordinator().RefreshRules()

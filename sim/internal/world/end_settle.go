@@ -97,6 +97,9 @@ func (w *world) finish() (took time.Duration, err error) {
 		}
 		defer stopWatching()
 		w.player.Cancel()
+		for _, inc := range running(w.everyMember()) {
+			inc.node.Coordinator().CancelAbandoned()
+		}
 		w.endDelays() // End the injected delays too. They ignore cancellation, and would look like a deadlock.
 		w.player.Clients.Wait()
 		// If no request was overdue, only a "leave" step hung, and it has ended now. Stop watching, so that a
