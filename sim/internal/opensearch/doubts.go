@@ -64,8 +64,8 @@ type comparedSearches struct {
 	simulated, real outcome.Counts
 }
 
-// searchesOf returns the searches of each load and each step, and then those of the whole run. The last entry covers
-// the steps that are repeated, for which a result has only the last response.
+// searchesOf returns the searches of each load and each step, and then the remaining searches of the run. Those are the
+// earlier searches of the steps that are repeated, for which a result has only the last response.
 func searchesOf(simulated, real *result.Result) (all []comparedSearches) {
 	for _, name := range slices.Sorted(maps.Keys(real.Loads)) {
 		all = append(all, comparedSearches{fmt.Sprintf("load %q", name), outcome.Of(simulated.Loads[name]), outcome.Of(real.Loads[name])})
@@ -73,7 +73,20 @@ func searchesOf(simulated, real *result.Result) (all []comparedSearches) {
 	for _, id := range slices.Sorted(maps.Keys(real.Answers)) {
 		all = append(all, comparedSearches{fmt.Sprintf("search %q", id), outcomesOf(simulated.Answers[id]), outcomesOf(real.Answers[id])})
 	}
-	return append(all, comparedSearches{"the searches", outcome.Of(simulated.Searches), outcome.Of(real.Searches)})
+
+	remaining := comparedSearches{"the searches of repeated steps", outcome.Of(simulated.Searches), outcome.Of(real.Searches)}
+	for _, s := range all {
+		subtract(&remaining.simulated, s.simulated)
+		subtract(&remaining.real, s.real)
+	}
+	return append(all, remaining)
+}
+
+// subtract removes the searches of part from whole.
+func subtract(whole *outcome.Counts, part outcome.Counts) {
+	for i, n := range part.By {
+		whole.By[i] = max(0, whole.By[i]-n)
+	}
 }
 
 // outcomesOf counts the searches in the response to a step.
@@ -91,16 +104,15 @@ func outcomesOf(response any) (c outcome.Counts) {
 
 // differInCause reports whether real nodes gave a 429 for a cause that the simulation did not have.
 //
-// A full limit does not count if the simulation had no 429 at all. Whether a limit fills is what a scenario asks, so
-// its expectations decide that.
+// A full limit counts only if it has replaced a cause of the simulation, since an expected 429 could then hide the
+// difference. Otherwise the expectations decide, because whether a limit fills is what a scenario asks.
 func (s comparedSearches) differInCause() bool {
 	m := &outcome.Metrics
-	for _, cause := range s.real.NonZero(outcome.Causes()) {
-		isFullLimit := cause.In([]outcome.Metric{m.NodeLimit, m.SharedLimit})
-		isLeftToExpectations := isFullLimit && m.Status429.Of(s.simulated) == 0
-		if cause.Of(s.simulated) == 0 && !isLeftToExpectations {
-			return true
-		}
+	onlyIn := func(one, other outcome.Counts) []outcome.Metric {
+		return slices.DeleteFunc(one.NonZero(outcome.Causes()), func(cause outcome.Metric) bool { return cause.Of(other) > 0 })
 	}
-	return false
+	hasLostACause := len(onlyIn(s.simulated, s.real)) > 0
+	return slices.ContainsFunc(onlyIn(s.real, s.simulated), func(cause outcome.Metric) bool {
+		return hasLostACause || !cause.In([]outcome.Metric{m.NodeLimit, m.SharedLimit})
+	})
 }

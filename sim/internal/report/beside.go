@@ -25,12 +25,16 @@ func Beside(w io.Writer, simulated, real *result.Result, o Options) error {
 	p.drawnValues(simulated)
 	rows := [][]string{{"expectation", "simulated", "real"}}
 	for _, c := range real.Checks {
+		if c.Verdict == check.NotChecked && !c.FromScenario() {
+			continue // It gets a line below the table, with its reason.
+		}
 		name := clean(strings.TrimPrefix(c.Name, "expect "))
 		rows = append(rows, []string{name, p.found(simulated, &c), p.found(real, &c)})
 	}
 	if len(rows) > 1 {
 		p.rows(rows)
 	}
+	p.notChecked(real)
 	for _, name := range loadNames(real) {
 		fmt.Fprintln(p)
 		p.rows(besideRows("load "+clean(name), simulated.Loads[name], real.Loads[name]))

@@ -41,3 +41,16 @@ func TestARealRunStandsBesideTheSimulatedOne(t *testing.T) {
   max                     50 ms      50 ms`, before)
 	require.Contains(t, after, "OpenSearch 3.9.0")
 }
+
+func TestSummaryCountsRealRunsApart(t *testing.T) {
+	run := func(file, profile string, verdict check.Verdict) *result.Result {
+		r := &result.Result{File: file, Profile: profile, Verdict: check.Passed}
+		r.Add(result.Of([]check.Result{{Name: "limit_holds", Verdict: verdict}})...)
+		return r
+	}
+	require.Equal(t, "2 real runs of 2 files: 1 passed, 0 failed, 1 inconclusive; 2 simulated runs: 2 passed, 0 failed, 0 inconclusive",
+		report.Summary([]*result.Result{
+			run("a.yaml", "3.10", check.ExpectedFailure), run("a.yaml", "OpenSearch 3.10.1", check.Inconclusive),
+			run("b.yaml", "3.10", check.Passed), run("b.yaml", "OpenSearch 3.10.1", check.Passed),
+		}))
+}

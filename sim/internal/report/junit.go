@@ -78,7 +78,7 @@ func junitOutput(r *result.Result) *junit.Output {
 			expected = append(expected, c)
 		}
 	}
-	if len(r.Warnings)+len(r.Notes)+len(r.Drawn)+len(expected) == 0 {
+	if len(r.Warnings)+len(r.Notes)+len(r.Drawn)+len(expected) == 0 && !r.IsReal() {
 		return nil
 	}
 
@@ -86,6 +86,9 @@ func junitOutput(r *result.Result) *junit.Output {
 	p := &printer{Writer: &text}
 	p.drawnValues(r)
 	p.checks(r, expected)
+	if r.IsReal() {
+		p.notChecked(r)
+	}
 	p.warnings(r)
 	p.notes(r)
 	return &junit.Output{Data: ciformat.XMLText(text.String())}

@@ -95,15 +95,37 @@ func worstFirst(results []*result.Result) []*result.Result {
 }
 
 // Summary returns one line that counts results by verdict, such as "3 runs of 1 file: 2 passed, 1
-// failed, 0 inconclusive".
+// failed, 0 inconclusive". If there are runs on real nodes, the line is about those, and ends with the verdicts of the
+// simulated runs.
 func Summary(results []*result.Result) string {
+	real := slices.DeleteFunc(slices.Clone(results), func(r *result.Result) bool { return !r.IsReal() })
+	if len(real) == 0 {
+		return summaryOf(results, "run")
+	}
+	text := summaryOf(real, "real run")
+	if simulated := slices.DeleteFunc(slices.Clone(results), (*result.Result).IsReal); len(simulated) > 0 {
+		text += "; " + english.Count(len(simulated), "simulated run") + ": " + countVerdicts(simulated)
+	}
+	return text
+}
+
+// countVerdicts returns a text such as "2 passed, 1 failed, 0 inconclusive".
+func countVerdicts(results []*result.Result) string {
 	count := map[check.Verdict]int{}
+	for _, r := range results {
+		count[r.Verdict]++
+	}
+	return fmt.Sprintf("%d passed, %d failed, %d inconclusive", count[check.Passed], count[check.Failed], count[check.Inconclusive])
+}
+
+// summaryOf is [Summary] for results that are counted together. runNoun is the word for a result, unless all of them
+// are explorations.
+func summaryOf(results []*result.Result, runNoun string) string {
 	var simulated, wall float64
 	files := map[string]bool{}
 	noun := "exploration"
 	warned := 0
 	for _, r := range results {
-		count[r.Verdict]++
 		files[path.Clean(r.File)] = true
 		simulated += r.SimulatedSeconds
 		wall += r.WallSeconds
@@ -111,13 +133,11 @@ func Summary(results []*result.Result) string {
 			warned++
 		}
 		if r.Exploration == nil {
-			noun = "run"
+			noun = runNoun
 		}
 	}
 
-	text := fmt.Sprintf("%s of %s: %d passed, %d failed, %d inconclusive",
-		english.Count(len(results), noun), english.Count(len(files), "file"),
-		count[check.Passed], count[check.Failed], count[check.Inconclusive])
+	text := fmt.Sprintf("%s of %s: %s", english.Count(len(results), noun), english.Count(len(files), "file"), countVerdicts(results))
 	if warned > 0 {
 		text += fmt.Sprintf("; %d with warnings", warned)
 	}
