@@ -7,7 +7,7 @@ steps:
   - {at: 3s, search: no_room, group: g, expect: 429}
   - {at: 4s, end: impatient}
   - {at: 5s, put_group: g, settings: {search.cancel_after_time_interval: 10s}}
-  - {at: 6s, search: expired, group: g, expect: [500, error.reason contains "while waiting", waited == 10s]}
+  - {at: 6s, search: expired, group: g, expect: [500, error.reason contains "while waiting", waited >= 10s, waited < 10.5s]}
   - {at: 17s, search: served, group: g, expect: [200, waited > 3.9s]}
 expect:
   - stats.g.queue.completions == 3

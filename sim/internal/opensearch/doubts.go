@@ -104,8 +104,8 @@ func outcomesOf(response any) (c outcome.Counts) {
 
 // differInCause reports whether real nodes gave a 429 for a cause that the simulation did not have.
 //
-// A full limit counts only if it has replaced a cause of the simulation, since an expected 429 could then hide the
-// difference. Otherwise the expectations decide, because whether a limit fills is what a scenario asks.
+// A full limit or queue counts only if it has replaced a cause of the simulation, since an expected 429 could then hide
+// the difference. Otherwise the expectations decide, because whether a limit fills is what a scenario asks.
 func (s comparedSearches) differInCause() bool {
 	m := &outcome.Metrics
 	onlyIn := func(one, other outcome.Counts) []outcome.Metric {
@@ -113,6 +113,6 @@ func (s comparedSearches) differInCause() bool {
 	}
 	hasLostACause := len(onlyIn(s.simulated, s.real)) > 0
 	return slices.ContainsFunc(onlyIn(s.real, s.simulated), func(cause outcome.Metric) bool {
-		return hasLostACause || !cause.In([]outcome.Metric{m.NodeLimit, m.SharedLimit})
+		return hasLostACause || !cause.In([]outcome.Metric{m.NodeLimit, m.SharedLimit, m.QueueFull})
 	})
 }

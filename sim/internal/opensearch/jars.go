@@ -30,6 +30,8 @@ type Build struct {
 	lacksPrincipals bool
 	// hidesPermits is true if the build lacks what Permits.java reads, as releases before 3.10 do.
 	hidesPermits bool
+	// hasQueues is true if a group can have a request queue.
+	hasQueues bool
 }
 
 // Open finds the jars of a build in dir, which is a folder of jars or an OpenSearch
@@ -71,6 +73,9 @@ func Open(dir string) (*Build, error) {
 	b.Version = strings.TrimSuffix(strings.TrimPrefix(filepath.Base(server), "opensearch-"), ".jar")
 
 	if b.Throttles, err = hasClassWith(server, "org/opensearch/wlm/", "node_limit"); err != nil {
+		return nil, fmt.Errorf("read %s: %w", server, err)
+	}
+	if b.hasQueues, err = hasClassWith(server, "org/opensearch/wlm/", "size_per_bucket"); err != nil {
 		return nil, fmt.Errorf("read %s: %w", server, err)
 	}
 	hasPrincipals, err := hasClassWith(server, "org/opensearch/wlm/WorkloadGroupTask", "setThrottlePrincipal")

@@ -13,8 +13,8 @@ const (
 	// Absent is the text of a table's cell for a value that does not exist, such as the latency if no search was
 	// served.
 	Absent = "-"
-	// Unknown is the text of a table's cell for a value that is missing because an earlier release, which did not
-	// record it, has stored the result.
+	// Unknown is the text of a table's cell for a value that was not measured. Either an earlier release, which did
+	// not record it, has stored the result, or real nodes do not report it.
 	Unknown = "unknown"
 )
 
@@ -92,12 +92,17 @@ func WaitRows(formatTime func(ms float64) string) []Row {
 	return rows
 }
 
+// isAboutWaits reports whether the row is one of the [WaitRows].
+func (row Row) isAboutWaits() bool {
+	return slices.ContainsFunc(WaitRows(nil), func(other Row) bool { return other.Name == row.Name })
+}
+
 // Cell returns the row's value for some runs. The function of selects the searches of a run, such as those of one
 // load. Cell returns [Unknown] if any of the runs has not recorded the value.
 func (row Row) Cell(of func(*result.Result) result.Searches, runs ...*result.Result) string {
 	var each []result.Searches
 	for _, r := range runs {
-		if slices.Contains(r.Unknown, row.Name) {
+		if slices.Contains(r.Unknown, row.Name) || (r.IsReal() && row.isAboutWaits()) {
 			return Unknown
 		}
 		each = append(each, of(r))

@@ -37,7 +37,7 @@ func Beside(w io.Writer, simulated, real *result.Result, o Options) error {
 	p.notChecked(real)
 	for _, name := range loadNames(real) {
 		fmt.Fprintln(p)
-		p.rows(besideRows("load "+clean(name), simulated.Loads[name], real.Loads[name]))
+		p.rows(besideRows(name, simulated, real))
 	}
 	for _, r := range []*result.Result{simulated, real} {
 		if r.Verdict != check.Passed {
@@ -78,11 +78,13 @@ func (p *printer) found(r *result.Result, like *result.Check) string {
 	return strings.TrimSpace(value + " " + p.coloured(string(c.Verdict)))
 }
 
-func besideRows(title string, simulated, real result.Searches) [][]string {
-	rows := [][]string{{title, "simulated", "real"}}
+// besideRows returns the table of one load.
+func besideRows(load string, simulated, real *result.Result) [][]string {
+	ofLoad := func(r *result.Result) result.Searches { return r.Loads[load] }
+	rows := [][]string{{"load " + clean(load), "simulated", "real"}}
 	for _, metric := range outcome.Compared(latencyText) {
-		a, b := metric.Of(simulated), metric.Of(real)
-		if !outcome.IsBlank(a) || !outcome.IsBlank(b) {
+		a, b := metric.Cell(ofLoad, simulated), metric.Cell(ofLoad, real)
+		if isNotable(a) || isNotable(b) {
 			rows = append(rows, []string{metric.Label, a, b})
 		}
 	}

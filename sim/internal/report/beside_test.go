@@ -54,3 +54,19 @@ func TestSummaryCountsRealRunsApart(t *testing.T) {
 			run("b.yaml", "3.10", check.Passed), run("b.yaml", "OpenSearch 3.10.1", check.Passed),
 		}))
 }
+
+func TestWaitsOfARealLoadAreUnknown(t *testing.T) {
+	simulated := &result.Result{Profile: "3.11", Verdict: check.Passed, Loads: map[string]result.Searches{
+		"busy": {Sent: 3, Served: 3, Queued: 2, Wait: &result.LatencyMS{P50: 20}},
+	}}
+	real := &result.Result{Profile: "OpenSearch 3.11.0", Verdict: check.Passed, Loads: map[string]result.Searches{
+		"busy": {Sent: 3, Served: 3},
+	}}
+	var beside, github strings.Builder
+	require.NoError(t, report.Beside(&beside, simulated, real, report.Options{}))
+	require.NoError(t, report.Write(&github, "github", []*result.Result{simulated, real}, report.Options{}))
+	for _, text := range []string{beside.String(), github.String()} {
+		require.Regexp(t, `queued +2 +unknown\n`, text)
+		require.Regexp(t, `median wait +20 ms +unknown\n`, text)
+	}
+}
