@@ -241,6 +241,11 @@ func (g guards) Visit(node *ast.Node) {
 	// Wrap each operand only once: in a chained comparison such as 1 < x < 3, x is visited twice.
 	delete(g, node)
 	t := (*node).Type()
+	if t == reflect.TypeFor[LoadAnswer]() {
+		// A "never" reads a load twice for each search, and a function that reflection has made is slow to call.
+		patchWithCall(node, func(l LoadAnswer) (LoadAnswer, error) { return l, guard(l) }, *node)
+		return
+	}
 	parameters := []reflect.Type{reflect.TypeFor[any]()}
 	signature := reflect.FuncOf(parameters, []reflect.Type{t, reflect.TypeFor[error]()}, false)
 	call := reflect.MakeFunc(signature, func(args []reflect.Value) []reflect.Value {

@@ -33,9 +33,9 @@ type inputs struct {
 
 // loadInput is a load that the condition reads.
 type loadInput struct {
-	name  string
-	tally *load.Tally
-	seen  expression.LoadAnswer // the counts at the latest evaluation
+	name     string
+	tally    *load.Tally
+	revision int // the tally's revision at the latest evaluation
 }
 
 // metricKinds is a set of the metrics stats, outcomes and permits.
@@ -162,12 +162,7 @@ func (in *inputs) forgetMetrics() {
 func (in *inputs) haveLoadsChanged() bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	for i := range in.loads {
-		if l := &in.loads[i]; l.tally.Counts() != l.seen {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(in.loads, func(l loadInput) bool { return l.tally.Revision() != l.revision })
 }
 
 // present returns the values of this moment, for an evaluation.
@@ -196,7 +191,7 @@ func (in *inputs) atSend() expression.Env {
 	return env
 }
 
-// loadCounts returns the loads' present counts, and remembers them.
+// loadCounts returns the loads' present counts, and remembers their revisions.
 func (in *inputs) loadCounts() map[string]expression.LoadAnswer {
 	if len(in.loads) == 0 {
 		return nil
@@ -206,8 +201,8 @@ func (in *inputs) loadCounts() map[string]expression.LoadAnswer {
 	defer in.mu.Unlock()
 	for i := range in.loads {
 		l := &in.loads[i]
-		l.seen = l.tally.Counts()
-		counts := l.seen
+		l.revision = l.tally.Revision()
+		counts := l.tally.Counts()
 		counts.CountsFromZero = in.countsFromZero
 		all[l.name] = counts
 	}
