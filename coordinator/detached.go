@@ -26,7 +26,8 @@ func (c *Coordinator) detachLocked(ctx context.Context, s *search) context.Conte
 }
 
 // CancelAbandoned makes every search end with the context of its caller, from now on. That includes the running
-// searches that would outlive their callers. A simulation calls it when it gives up on requests that take too long.
+// searches that would outlive their callers. A node calls it when it leaves, and a simulation when it gives up on
+// requests that take too long.
 func (c *Coordinator) CancelAbandoned() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -34,6 +34,18 @@ steps:
 	}
 }
 
+// The paused manager keeps the node from completing its leave.
+func TestLeavingNodeDisconnectsTheClientOfAPage(t *testing.T) {
+	r := run(t, `
+cluster: {managers: 1, data: 2, indices: {logs: {takes: 10s}}}
+steps:
+  - {at: 1s, search: first, scroll: 10m, size: 1, via: d2}
+  - {at: 20s, search: page, page_of: first, via: d2, expect: [status == 0, took < 2s]}
+  - {at: 20500ms, pause: m1, for: 20s}
+  - {at: 21s, leave: d2}`)
+	require.Equal(t, check.Passed, r.Verdict, r.Summary)
+}
+
 // silentLimiter decides nothing, and returns only when its search is cancelled.
 type silentLimiter struct{}
 
