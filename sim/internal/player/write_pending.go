@@ -45,7 +45,7 @@ type pendingWrites struct {
 
 	mu       sync.Mutex
 	byTarget map[script.Target][]*write // in the order of their steps
-	// strayLimits has the writes of a limit that have returned with an unknown outcome, and that a write of other keys
+	// strayLimits has the writes of a limit that have returned with an unknown outcome, and that a later write
 	// has passed since. They no longer hold most writes back, but may still be on their way to the leader.
 	strayLimits map[script.Target][]*write
 	started     int
@@ -103,7 +103,8 @@ func (p *pendingWrites) reopen(w *write) {
 }
 
 // finish records that w has returned. If w has succeeded, the earlier writes to its target that returned with an
-// unknown outcome count as decided too. If they ever were in the leader's queue, they have left it by now.
+// unknown outcome count as decided too. If they ever were in the leader's queue, they have left it by now. But they may
+// not have reached it yet, so those that set a limit are kept in strayLimits.
 func (p *pendingWrites) finish(w *write, outcome writeOutcome) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -120,11 +121,6 @@ func (p *pendingWrites) finish(w *write, outcome writeOutcome) {
 		}
 		return e == w || superseded
 	})
-	put := w.step.PutGroup
-	keepsLimits := put != nil && put.NodeLimit == 0 && put.SharedLimit == 0
-	if outcome == writeSucceeded && !keepsLimits { // A stray limit would now undo this write, which gets a note of its own.
-		delete(p.strayLimits, t)
-	}
 }
 
 // counts returns the fields revision and sentLate, which it reads under the lock.

@@ -55,7 +55,7 @@ steps:
   - {at: 1s, link: [d1, m1], latency: 5s, one_way: true, for: 2s}
   - {at: 1500ms, put_group: web, node_limit: 1, via: d1, id: first}
   - {at: 1800ms, end: first}
-  - {at: 2s, put_group: web, resiliency_mode: soft, via: m1}
+  - {at: 2s, put_group: web, shared_limit: none, via: m1}
   - {at: 4s, put_group: web, by: role, via: m1, expect: 200}
 expect: [state.m1.groups.web.node_limit == 1, state.m1.groups.web.by == "role"]`, []string{overtaken, late}},
 		{"the limit is lost", `
