@@ -99,6 +99,9 @@ func (p *Program) AlwaysEmptyAtEnd(makeVars func(Env) map[string]any) (field str
 		Loads:    map[string]LoadAnswer{},
 	}
 	for _, read := range p.inspection.loadFields {
+		if read.load == "" { // Only a run can tell which load this is.
+			return ""
+		}
 		drained.Loads[read.load] = LoadAnswer{}
 	}
 	if holds, _ := p.Holds(makeVars(drained)); holds {

@@ -35,12 +35,17 @@ func (t term) signed() ast.Node {
 	return t.node
 }
 
-// HasTrueTermOnLoads reports whether some operand of the condition's "and" and "or" operators reads a load, and is true.
-func (p *Program) HasTrueTermOnLoads(vars map[string]any) bool {
-	return slices.ContainsFunc(termsOf(p.syntax()), func(t term) bool {
-		value, _ := p.valueOf(t.signed(), vars)
-		return mentions(t.node, "load") && value == true
-	})
+// ComparesWithItself reports whether the expression has a comparison whose two sides each read the named load and no
+// other, as "load.a.throttled >= 50% * load.a.sent" does.
+func (p *Program) ComparesWithItself(load string) bool {
+	readsOnlyIt := func(side ast.Node) bool {
+		isOther := func(n ast.Node) bool { return loadName(n) != "" && unescapeTokens(loadName(n)) != load }
+		return mentions(side, "load") && ast.Find(side, isOther) == nil
+	}
+	return ast.Find(p.syntax(), func(node ast.Node) bool {
+		n, ok := node.(*ast.BinaryNode)
+		return ok && isComparison(n) && readsOnlyIt(n.Left) && readsOnlyIt(n.Right)
+	}) != nil
 }
 
 // NodeValues returns an expression for each value that this one may read from the nodes. Evaluating them reads also
@@ -64,11 +69,15 @@ func isMetricPath(n ast.Node) bool {
 
 // comparisons returns an expression for each comparison within this one, at any depth.
 func (p *Program) comparisons() []*Program {
-	arithmetic := []string{"+", "-", "*", "/", "%", "**", "^", "..", "??"}
 	return p.partsOf(p.syntax(), func(node ast.Node) bool {
 		n, ok := node.(*ast.BinaryNode)
-		return ok && !isAnd(n) && !isOr(n) && !slices.Contains(arithmetic, n.Operator)
+		return ok && isComparison(n)
 	})
+}
+
+func isComparison(n *ast.BinaryNode) bool {
+	arithmetic := []string{"+", "-", "*", "/", "%", "**", "^", "..", "??"}
+	return !isAnd(n) && !isOr(n) && !slices.Contains(arithmetic, n.Operator)
 }
 
 // partsOf compiles the nodes of a syntax tree that isPart selects. It leaves out those that cannot stand alone.
@@ -85,9 +94,14 @@ func (p *Program) partsOf(root ast.Node, isPart func(ast.Node) bool) (parts []*P
 }
 
 // withScope returns a part of a syntax tree together with what defines its variables. So the part "permits[#].g.held"
-// of any(LIST, ...) becomes map(LIST, permits[#].g.held), and a part keeps each "let" that it uses.
+// of any(LIST, ...) becomes map(LIST, permits[#].g.held), and a part keeps each "let" that it uses. A part
+// without "#" needs no list.
 func withScope(root, part ast.Node) ast.Node {
 	hasPart := func(n ast.Node) bool { return ast.Find(n, func(inner ast.Node) bool { return inner == part }) != nil }
+	isItem := func(n ast.Node) bool {
+		_, is := n.(*ast.PointerNode)
+		return is
+	}
 	scoped := part
 	ast.Find(root, func(node ast.Node) bool { // This visits the inner scopes first.
 		switch n := node.(type) {
@@ -95,7 +109,7 @@ func withScope(root, part ast.Node) ast.Node {
 			if len(n.Arguments) < 2 {
 				break
 			}
-			if predicate, ok := n.Arguments[1].(*ast.PredicateNode); ok && hasPart(predicate) {
+			if predicate, ok := n.Arguments[1].(*ast.PredicateNode); ok && hasPart(predicate) && ast.Find(scoped, isItem) != nil {
 				scoped = &ast.BuiltinNode{Name: "map", Arguments: []ast.Node{n.Arguments[0], &ast.PredicateNode{Node: scoped}}}
 			}
 		case *ast.VariableDeclaratorNode:

@@ -27,6 +27,10 @@ var totals = []string{
 //
 // The answer holds only until a counter is reset; see [Program.ReadsCounterOf].
 func (p *Program) MustBeWatched() bool {
+	// A condition on responses alone has no value until they arrive, unless it compares a status with 0 for "pending".
+	if p.Sources() == (Sources{}) && !p.AllowsNoResponse() {
+		return false
+	}
 	root := p.syntax()
 	isShortfall := p.stays(root, false) || isShortOfSent(root)
 	return !p.stays(root, true) && !isShortfall && !p.isInequalityOfTotals(root)
@@ -36,7 +40,7 @@ func (p *Program) MustBeWatched() bool {
 func (p *Program) stays(condition ast.Node, value bool) bool {
 	return !slices.ContainsFunc(termsOf(condition), func(t term) bool {
 		if isFixed(t.node) {
-			return !p.responsesKeep(t.signed(), value)
+			return !p.responseKeeps(t.signed(), value)
 		}
 		return !p.comparisonKeeps(t.node, value != t.isNegated)
 	})
@@ -62,20 +66,15 @@ func (p *Program) comparisonKeeps(condition ast.Node, value bool) bool {
 	return grows(total) && (p.isConstant(bound) || isResponseBound) && ((value && turnsTrue) || (!value && turnsFalse))
 }
 
-// responsesKeep is [Program.stays] for a term that reads nothing but responses.
-func (p *Program) responsesKeep(condition ast.Node, value bool) bool {
+// responseKeeps is [Program.stays] for a term that reads nothing but responses. With one response, the term changes
+// at most once, when that response arrives. So it keeps the value that it does not begin with.
+func (p *Program) responseKeeps(condition ast.Node, value bool) bool {
 	part, ok := p.subexpression(condition)
-	if !ok {
+	if !ok || len(part.Responses()) > 1 {
 		return false
 	}
 	holdsWhilePending, _ := part.Holds(VarsMaker([]*Program{part}, nil)(Env{})) // A missing value makes it false.
-	if part.AllowsNoResponse() {
-		// A condition such as "slow == 0" is also about the time before the response. With one response, it changes at
-		// most once, and so keeps the value that it does not begin with.
-		return len(part.Responses()) == 1 && holdsWhilePending != value
-	}
-	// Any other condition counts only once its responses have arrived, and so stays true. But "a == 200" does not stay false.
-	return value || holdsWhilePending
+	return holdsWhilePending != value
 }
 
 // grows reports whether a value is known to be 0 or more, and never to fall.

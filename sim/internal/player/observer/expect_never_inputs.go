@@ -14,10 +14,9 @@ import (
 // inputs gives a watched condition its values, and remembers them. An evaluation costs far more than a comparison of
 // those values, and most steps of a node change none of them. It is safe for concurrent use once the run has started.
 type inputs struct {
-	run            Run
-	nodes          expression.Env // nodes has no functions if the condition reads no node.
-	responses      []string       // the IDs of the steps that the condition reads
-	countsFromZero bool           // See [expression.LoadAnswer.CountsFromZero].
+	run       Run
+	nodes     expression.Env // nodes has no functions if the condition reads no node.
+	responses []string       // the IDs of the steps that the condition reads
 
 	// latest has the responses and the nodes' values of the latest evaluation, if [inputs.atSend] needs them.
 	latest      atomic.Pointer[expression.Env]
@@ -33,9 +32,10 @@ type inputs struct {
 
 // loadInput is a load that the condition reads.
 type loadInput struct {
-	name     string
-	tally    *load.Tally
-	revision int // the tally's revision at the latest evaluation
+	name           string
+	tally          *load.Tally
+	revision       int  // the tally's revision at the latest evaluation
+	countsFromZero bool // See [expression.LoadAnswer.CountsFromZero].
 }
 
 // metricKinds is a set of the metrics stats, outcomes and permits.
@@ -203,7 +203,7 @@ func (in *inputs) loadCounts() map[string]expression.LoadAnswer {
 		l := &in.loads[i]
 		l.revision = l.tally.Revision()
 		counts := l.tally.Counts()
-		counts.CountsFromZero = in.countsFromZero
+		counts.CountsFromZero = l.countsFromZero
 		all[l.name] = counts
 	}
 	return all
