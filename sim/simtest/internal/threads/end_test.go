@@ -113,7 +113,12 @@ func TestRunEndsBesideBackgroundGoroutines(t *testing.T) {
 		}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			simtest.Run(t, sharedLimit("1ms"), func(c *simtest.Cluster) { row.body(c.Context()) })
+			simtest.Run(t, sharedLimit("1ms"), func(c *simtest.Cluster) {
+				// The leader responds to the group's creation just before that change leaves its queue. The end of a
+				// run rightly waits for a queued change, so let the leader's thread finish.
+				time.Sleep(time.Nanosecond)
+				row.body(c.Context())
+			})
 		})
 	}
 }
