@@ -16,6 +16,8 @@ type value struct {
 	group, user, role, index string
 }
 
+func (v value) hasLimit() bool { return v.nodeLimit > 0 || v.sharedLimit > 0 }
+
 // none stands for a limit of "none".
 const none = -1
 
@@ -73,6 +75,9 @@ type operation struct {
 	step
 	outcome  outcome
 	returned time.Duration
+	// awaitedLimit is set if the step names no limit itself, and follows a write of a limit whose outcome is unknown.
+	// On a group without a limit, it then fails, since it could otherwise get 200 and lose its "by".
+	awaitedLimit bool
 }
 
 // explainsInOrder reports whether the operations, in their order, lead through exactly the given versions.
@@ -123,6 +128,8 @@ func explainsInAnyOrder(operations []operation, versions []value) bool {
 func (o operation) advance(versions []value) ([]value, bool) {
 	next, valid := o.apply(versions[0])
 	switch {
+	case o.outcome == invalid && o.awaitedLimit && !versions[0].hasLimit():
+		return versions, true
 	case o.outcome == invalid: // The deletion of a missing rule gets 200, or 405 if it never had an ID.
 		return versions, !valid || (o.deletes && versions[0].copies == 0)
 	case len(versions) > 1 && next == versions[1]:

@@ -131,6 +131,9 @@ func (o observation) operations(t *testing.T, s *sequence, ofRule bool) (operati
 			continue
 		default:
 			one.outcome = invalid
+			isUndecidedLimit := func(o operation) bool { return o.outcome == unknown && o.keys.hasLimit() }
+			needsLimit := !step.keys.hasLimit() && (step.keys.by != "" || step.keys.nodeLimit == none || step.keys.sharedLimit == none)
+			one.awaitedLimit = needsLimit && slices.ContainsFunc(operations, isUndecidedLimit)
 		}
 		operations = append(operations, one)
 	}
